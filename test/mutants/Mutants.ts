@@ -32,6 +32,7 @@ import { mutants as replication } from "./ReplicationMutants.js"
 import { mutants as restores } from "./RestoreMutants.js"
 import { mutants as simulate } from "./SimulateMutants.js"
 import { mutants as slips } from "./SlipMutants.js"
+import { mutants as slowWrites } from "./SlowWriteMutants.js"
 import { mutants as snapshots } from "./SnapshotsMutants.js"
 import { mutants as store } from "./StoreMutants.js"
 import { mutants as tails } from "./TailMutants.js"
@@ -63,6 +64,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...calls,
   ...model,
   ...loading,
+  ...slowWrites,
   ...adapters,
   ...simulate,
   ...redis,

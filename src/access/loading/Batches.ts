@@ -141,8 +141,10 @@ export class Batches {
     this.#unansweredBytes += length
     // The flights watch for an outage themselves, but cannot tell silence from a long queue.
     const unwatch = this.#cluster.outages.watch(() => {})
+    const answered = this.#cluster.outages.slowWrites.sent()
     this.#cluster.write(command, (outcome) => {
       unwatch()
+      answered()
       this.#unanswered -= count
       this.#unansweredBytes -= length
       answer(outcome)

@@ -80,6 +80,10 @@ export class Claim {
     batches.addClaim(() => this.#isReleased ? undefined : this.#request(mode))
   }
 
+  get isQueued(): boolean {
+    return this.#asked === undefined
+  }
+
   /** `command` is undefined if the value is too long. */
   fill(command: Fill | undefined): void {
     if (command === undefined) return this.#tell({ _tag: "Rejected", message: TOO_LONG })

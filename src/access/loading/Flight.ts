@@ -59,6 +59,8 @@ export interface State {
   readonly isLate: boolean
   /** Whether later callers should not wait for its load: it is slow, or will not be stored. */
   readonly hasLapsed: boolean
+  /** Whether it goes on without callers, only to store the value. */
+  readonly isBackground: boolean
   /**
    * A refresh leaves no value behind whose claim had a lower token than this, because its load may
    * have begun before the refresh. It is 0 for other flights, and if the cluster has failed.
@@ -80,6 +82,8 @@ export type Event =
   | { readonly _tag: "Lost"; readonly isLate: boolean }
   /** `maxWait` has passed since the flight began to wait. */
   | { readonly _tag: "WaitedOut" }
+  /** The cluster is slow, so another flight serves the callers. */
+  | { readonly _tag: "Relieved" }
   /** A request has failed. `isFatal`: the application would rather fail than do without it. */
   | { readonly _tag: "Failed"; readonly trouble: Trouble; readonly isFatal: boolean }
   /** The flight is to leave the cluster alone. The reason has been reported. */
@@ -139,6 +143,7 @@ export const initial = (purpose: Purpose, mayWait: boolean): State => ({
   waitsLeft: mayWait ? WAITS : 0,
   isLate: false,
   hasLapsed: false,
+  isBackground: purpose === "Revalidation",
   leastToken: 0
 })
 
@@ -154,10 +159,10 @@ const look = (state: State): Step => [{ ...state, phase: "Looking" }, [{ _tag: "
 const paused = ({ purpose }: State): ReadonlyArray<Action> =>
   purpose === "Revalidation" ? [PAUSE] : []
 
-/** A revalidation that cannot be stored would serve nobody. */
+/** A load in the background that cannot be stored would serve nobody. */
 const bypass = (state: State, ...actions: ReadonlyArray<Action>): Step =>
-  state.purpose === "Revalidation"
-    ? end(state, RELEASE, ...actions, PAUSE)
+  state.isBackground
+    ? end(state, RELEASE, ...actions, ...paused(state))
     : [{ ...state, phase: "Loading", claim: "None" }, [RELEASE, ...actions, { _tag: "Load" }]]
 
 const mustWin = (state: State, leastToken: number): State =>
@@ -207,6 +212,8 @@ const beforeLoad = (state: State, event: Event): Step => {
       const mishap = trouble._tag === "Unavailable" ? "Unavailable" : "NotStored"
       return bypass(state, { _tag: "Report", mishap, error: trouble })
     }
+    case "Relieved":
+      return stay({ ...state, isBackground: state.purpose !== "Refresh" })
     case "Bypassed":
       return bypass(state)
     case "Abandoned":

@@ -58,6 +58,8 @@ interface Group {
 
 const isRevalidation = ({ state }: Flight): boolean => state.purpose === "Revalidation"
 
+const isBackground = ({ state }: Flight): boolean => state.isBackground
+
 const isPreparing = ({ state: { phase } }: Flight): boolean =>
   phase === "Looking" || phase === "Claiming"
 
@@ -92,7 +94,8 @@ export class Loads {
 
   /**
    * Loads what is ready of a caller's flights, once the cluster has answered for all of them. It
-   * never waits for another process, so batches that overlap cannot wait for each other.
+   * never waits for another process, so batches that overlap cannot wait for each other. Nor
+   * does the caller's load wait for the claims of flights in the background.
    */
   gather(owner: Caller): void {
     const group = this.#groups.get(owner)
@@ -101,11 +104,12 @@ export class Loads {
     this.#cluster.turns.later(() => {
       group.isDue = false
       const flights = [...group.flights]
-      if (owner.isLookingUp || flights.some(isPreparing)) return
-      this.#groups.delete(owner)
-      const ready = flights.filter(({ state }) => state.phase === "Loading")
-      this.#begin(ready.filter((flight) => !isRevalidation(flight)))
-      this.#begin(ready.filter(isRevalidation))
+      const preparing = flights.filter(isPreparing)
+      if (owner.isLookingUp || !preparing.every(isBackground)) return
+      const ready = flights.filter(({ load, state }) => state.phase === "Loading" && !load)
+      if (preparing.length === 0) this.#groups.delete(owner)
+      this.#begin(ready.filter((flight) => !isBackground(flight)))
+      if (preparing.length === 0) this.#begin(ready.filter(isBackground))
     })
   }
 
@@ -117,7 +121,7 @@ export class Loads {
     const { flights } = load
     if (load.isOver || (load.state !== "Kept" && flights.some(hasCallers))) return
     const isOfUse = flights.some(({ state }) => typeof state.claim === "number") &&
-      (load.abort === undefined || isRevalidation(flights[0]!))
+      (load.abort === undefined || isBackground(flights[0]!))
     if (!isOfUse) return this.abandon(load)
     if (load.state !== "Overdue") return
     const kept = flights.map(keptFor)

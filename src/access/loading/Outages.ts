@@ -5,6 +5,7 @@
 import { Duration, Effect } from "effect"
 import type { Clock, Scope } from "effect"
 import type { Access, Answer, Cancel, Failure, Fetch, Fetched } from "../Access.js"
+import { SlowWrites } from "./SlowWrites.js"
 
 const TICK_MILLIS = 50
 
@@ -38,6 +39,7 @@ export interface Parts {
 }
 
 export class Outages {
+  readonly slowWrites = new SlowWrites(SILENCE_MILLIS / TICK_MILLIS)
   readonly #parts: Parts
   /** The functions that end the waits for requests, the oldest first. */
   readonly #waiting = new Set<() => void>()
@@ -113,6 +115,7 @@ export class Outages {
       if (this.#state === "Silent") break
       if (this.#waiting.size + this.#queued.size === 0) return this.#isNeeded.unsafeClose()
       if (this.#waiting.size === 0) this.#ping()
+      this.slowWrites.tick()
       const [oldest] = this.#waiting
       this.#hasHeard = false
       yield* tick

@@ -55,7 +55,7 @@ describe("the fills of a loading cache", () => {
     const batches = new Batches({
       turns: { later: (task: () => void) => due.push(task) },
       alarms: { after: (_: number, task: () => void) => alarms.push(task) },
-      outages: { watch: () => () => {} },
+      outages: { watch: () => () => {}, slowWrites: { sent: () => () => {} } },
       level: () => NEWEST,
       write: (...write: typeof sent[0]) => sent.push(write)
     } as never)

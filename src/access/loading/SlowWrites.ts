@@ -1,0 +1,50 @@
+/**
+ * Notices that the cluster answers the claims and fills of this process, but slowly. Writes count
+ * from when they are sent, so a burst that queues in this process is not held against the cluster.
+ */
+import type { Cancel } from "../Access.js"
+
+export class SlowWrites {
+  readonly #limitTicks: number
+  /** Both are ordered by the tick at which their items began. */
+  readonly #writes = new Set<{ readonly at: number }>()
+  readonly #waits = new Map<() => void, number>()
+  #now = 0
+  #wasLastSlow = false
+
+  constructor(limitTicks: number) {
+    this.#limitTicks = limitTicks
+  }
+
+  /** Call the result when the write is answered. */
+  sent(): () => void {
+    const write = { at: this.#now }
+    this.#writes.add(write)
+    return () => {
+      this.#writes.delete(write)
+      this.#wasLastSlow = this.#isOld(write.at)
+    }
+  }
+
+  /** While writes are slow, calls `onSlow` each time that the wait has lasted the limit. */
+  watch(onSlow: () => void): Cancel {
+    this.#waits.set(onSlow, this.#now)
+    return () => void this.#waits.delete(onSlow)
+  }
+
+  tick(): void {
+    this.#now++
+    const [oldest] = this.#writes
+    if (!this.#wasLastSlow && !(oldest && this.#isOld(oldest.at))) return
+    for (const [onSlow, at] of this.#waits) {
+      if (!this.#isOld(at)) return
+      this.#waits.delete(onSlow)
+      this.#waits.set(onSlow, this.#now)
+      onSlow()
+    }
+  }
+
+  #isOld(at: number): boolean {
+    return this.#now - at > this.#limitTicks
+  }
+}

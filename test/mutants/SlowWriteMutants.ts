@@ -1,0 +1,185 @@
+/** Bugs of `cached` on a cluster whose writes are slow. */
+import type { Mutant } from "./Mutant.js"
+
+export const mutants: ReadonlyArray<Mutant> = [
+  {
+    id: "SW01",
+    title: "A miss waits for slow writes",
+    source: "analysis",
+    file: "access/loading/Outages.ts",
+    find: "this.slowWrites.tick()",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "with writes of 2000 ms, a miss waits a second, and its key is stored later"
+    }
+  },
+  {
+    id: "SW02",
+    title: "A slow claim is dropped when its callers are served",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "flight.state.isBackground) continue",
+    replace: "flight.state.purpose === \"Revalidation\") continue",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "with writes of 2000 ms, a miss waits a second, and its key is stored later"
+    }
+  },
+  {
+    id: "SW03",
+    title: "A load under a slow claim is aborted for lack of callers",
+    source: "analysis",
+    file: "access/loading/Loads.ts",
+    find: "isBackground(flights[0]!)",
+    replace: "isRevalidation(flights[0]!)",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "with writes of 2000 ms, a miss waits a second, and its key is stored later"
+    }
+  },
+  {
+    id: "SW04",
+    title: "A slow fill serves callers that came after its load began",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "takeServed(flight, began)",
+    replace: "takeServed(flight, Infinity)",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a slow fill serves no caller that follows an invalidation"
+    }
+  },
+  {
+    id: "SW05",
+    title: "A slow fill causes a second load for its own caller",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "state.phase === \"Storing\" &&",
+    replace: "false &&",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a miss does not wait for a slow fill, which is stored although the cache closes"
+    }
+  },
+  {
+    id: "SW06",
+    title: "Later callers of a slow key wait for the cluster",
+    source: "analysis",
+    file: "access/loading/SlowWrites.ts",
+    find: "this.#waits.set(onSlow, this.#now)\n      onSlow()",
+    replace: "onSlow()",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "the callers of a hot key wait a second, and share one load in that time"
+    }
+  },
+  {
+    id: "SW07",
+    title: "A slow claim begins a load each second beside a running one",
+    source: "analysis",
+    file: "access/loading/Lines.ts",
+    find: "flight.state.phase === \"Loading\" &&",
+    replace: "flight.state.phase === \"Ended\" &&",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a slow load is not repeated, neither while a claim waits nor after it has failed"
+    }
+  },
+  {
+    id: "SW08",
+    title: "A slow claim that fails causes a second load",
+    source: "analysis",
+    file: "access/loading/Flight.ts",
+    find: "  state.isBackground\n",
+    replace: "  state.purpose === \"Revalidation\"\n",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a slow load is not repeated, neither while a claim waits nor after it has failed"
+    }
+  },
+  {
+    id: "SW09",
+    title: "A batch waits for claims in the background",
+    source: "analysis",
+    file: "access/loading/Loads.ts",
+    find: "!preparing.every(isBackground)",
+    replace: "preparing.length > 0",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "batches wait a second, stay whole, and drop the claims that could not be sent"
+    }
+  },
+  {
+    id: "SW10",
+    title: "Claims without callers pile up in the process",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "claim?.isQueued",
+    replace: "false",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "batches wait a second, stay whole, and drop the claims that could not be sent"
+    }
+  },
+  {
+    id: "SW11",
+    title: "A miss that would rather fail bypasses a slow cluster",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "!this.#definition.failsIfUnavailable && ",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a refresh, and a miss that would rather fail, wait for both writes"
+    }
+  },
+  {
+    id: "SW12",
+    title: "A refresh returns before its slow fill",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: " && state.purpose !== \"Refresh\"",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a refresh, and a miss that would rather fail, wait for both writes"
+    }
+  },
+  {
+    id: "SW13",
+    title: "A slow refresh causes loads that serve no caller",
+    source: "analysis",
+    file: "access/loading/Lines.ts",
+    find: "!caller.call.isRefresh &&",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a refresh, and a miss that would rather fail, wait for both writes"
+    }
+  },
+  {
+    id: "SW14",
+    title: "A render of Next.js does not wait for a slow claim",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: " && waiter.caller.call.outdated === undefined",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a render of Next.js waits for its claim, because it cannot be repeated"
+    }
+  },
+  {
+    id: "SW15",
+    title: "One slow write makes the cluster count as slow for ever",
+    source: "analysis",
+    file: "access/loading/SlowWrites.ts",
+    find: "#wasLastSlow = this",
+    replace: "#wasLastSlow ||= this",
+    test: {
+      file: "access/loading/SlowWrites.test.ts",
+      name: "a long wait is notified once per limit, from a slow write until a fast one"
+    }
+  }
+]

@@ -1,0 +1,146 @@
+/** `cached` on a cluster that answers all writes, but late. In virtual time. */
+import { afterEach, expect, it, vi } from "vitest"
+import * as Shelf from "../../src/api/Shelf.js"
+import type { Input } from "../../src/node/Input.js"
+import { Loop } from "../../src/node/Loop.js"
+import { toTicks } from "../../src/node/Ticker.js"
+import { connect } from "../../src/promise/index.js"
+import { simulate } from "../../src/testing/promise/index.js"
+
+const OPTIONS = { prefix: "p:", ttl: "1h", onError: () => {} } as const
+const PATIENCE_MILLIS = 1_200
+
+const sleep = (millis: number) => new Promise((done) => setTimeout(done, millis))
+
+const millisOf = async (
+  work: Promise<unknown>,
+  from = Date.now()
+) => (await work, Date.now() - from)
+
+afterEach(() => void vi.restoreAllMocks())
+
+interface Setting {
+  readonly cache: Awaited<ReturnType<typeof connect>>
+  readonly url: string
+  /** The delay of the writes that arrive from now on. */
+  readonly delay: { millis: number }
+}
+
+/** Misses of other keys go on meanwhile, so that the cluster never seems to be silent. */
+const withSlowWrites = (millis: number, test: (setting: Setting) => Promise<void>) => {
+  const { turn } = Loop.prototype
+  const delay = { millis: 0 }
+  const held: Array<{ input: Input; until: number }> = []
+  vi.spyOn(Loop.prototype, "turn").mockImplementation(function(this: Loop, inputs, elapsed) {
+    const now = this.state.now + elapsed.ticks
+    const due = inputs.filter(({ _tag }) => _tag !== "Write")
+    for (const input of inputs) {
+      if (input._tag === "Write") held.push({ input, until: now + toTicks(delay.millis) })
+    }
+    while (held.length > 0 && held[0]!.until <= now) due.push(held.shift()!.input)
+    turn.call(this, due, elapsed)
+  })
+  return simulate({ nodes: 1 }, async ({ url }) => {
+    const cache = await connect(url)
+    const others = cache.cached({ ...OPTIONS, prefix: "other:", load: () => "tea" })
+    setInterval(() => void others.get(Date.now()).catch(() => {}), 200)
+    while (delay.millis < millis) {
+      delay.millis += 100
+      await sleep(200)
+    }
+    await sleep(millis)
+    await test({ cache, url, delay })
+  })
+}
+
+it.each([1_200, 2_000])(
+  "with writes of %i ms, a miss waits a second, and its key is stored later",
+  (millis) =>
+    withSlowWrites(millis, async ({ cache }) => {
+      let loads = 0
+      const { get } = cache.cached({
+        ...OPTIONS,
+        load: (_: number, { signal }) => sleep(10).then(() => signal.aborted ? 0 : ++loads)
+      })
+      expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
+      await sleep(2 * millis)
+      expect([loads, await get(1)]).toEqual([2, 2])
+    })
+)
+
+it("the callers of a hot key wait a second, and share one load in that time", () =>
+  withSlowWrites(3_500, async ({ cache }) => {
+    const load = vi.fn<() => string>(() => "tea")
+    const { get } = cache.cachedCalls(OPTIONS)
+    const waits = await Promise.all(
+      Array.from({ length: 100 }, (_, at) => sleep(50 * at).then(() => millisOf(get("1", load))))
+    )
+    expect(Math.max(...waits)).toBeLessThan(PATIENCE_MILLIS)
+    expect(load.mock.calls.length).toBeLessThanOrEqual(5)
+  }))
+
+it("a slow load is not repeated, neither while a claim waits nor after it has failed", () =>
+  withSlowWrites(3_500, async ({ cache }) => {
+    const load = vi.fn<() => Promise<unknown>>(() => sleep(3_000))
+    await cache.cached({ ...OPTIONS, load }).get(1, { timeout: 2_500 })
+    expect(load).toHaveBeenCalledTimes(1)
+  }))
+
+it("a slow fill serves no caller that follows an invalidation", () =>
+  withSlowWrites(2_000, async ({ cache, url }) => {
+    let version = 1
+    const load = (seen = version) => sleep(500).then(() => seen)
+    const { get } = cache.cached({ ...OPTIONS, load: () => load(), tags: () => ["t"] })
+    const other = await connect(url)
+    await other.set("session", "open")
+    await get(1)
+    // The invalidation lands between the claim and the fill.
+    await other.invalidateTags(["t"])
+    version = 2
+    expect(await get(1)).toBe(2)
+    await sleep(5_000)
+    expect(await get(1)).toBe(2)
+  }))
+
+it("a miss does not wait for a slow fill, which is stored although the cache closes", () =>
+  withSlowWrites(800, async ({ cache, delay, url }) => {
+    const load = vi.fn<() => string>(() => (delay.millis = 1_500, "tea"))
+    expect(await millisOf(cache.cached({ ...OPTIONS, load }).get(1))).toBeLessThan(
+      800 + PATIENCE_MILLIS
+    )
+    await cache.close()
+    await (await connect(url)).cached({ ...OPTIONS, load }).get(1)
+    expect(load).toHaveBeenCalledTimes(1)
+  }))
+
+it("a render of Next.js waits for its claim, because it cannot be repeated", () =>
+  withSlowWrites(1_500, async ({ cache }) => {
+    const pages = (cache as Shelf.Provider)[Shelf.shelf]!({ ...OPTIONS, maxWaitMillis: 5_000 })
+    expect(await millisOf(pages.contend("1", 0, true))).toBeGreaterThan(1_400)
+  }))
+
+it("batches wait a second, stay whole, and drop the claims that could not be sent", () =>
+  withSlowWrites(1_500, async ({ cache }) => {
+    const sizes: Array<number> = []
+    const { getMany } = cache.cached({
+      ...OPTIONS,
+      loadMany: (ids: ReadonlyArray<string>) => (sizes.push(ids.length), new Map<string, string>())
+    })
+    const batches = ["a", "b", "c"].map((name) =>
+      getMany(Array.from({ length: 1_000 }, (_, at) => name + at))
+    )
+    expect(await millisOf(Promise.all(batches))).toBeLessThan(PATIENCE_MILLIS)
+    await sleep(8_000)
+    expect(sizes.slice(0, 5)).toEqual(Array(5).fill(1_000))
+    // The window of unanswered claims ends within the third batch.
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(6_000)
+  }))
+
+it("a refresh, and a miss that would rather fail, wait for both writes", () =>
+  withSlowWrites(1_500, async ({ cache }) => {
+    const load = vi.fn<() => string>(() => "tea")
+    const strict = cache.cached({ ...OPTIONS, load, ifUnavailable: "fail" })
+    expect(await millisOf(strict.get(1))).toBeGreaterThan(2_900)
+    expect(await millisOf(cache.cached({ ...OPTIONS, load }).refresh(2))).toBeGreaterThan(2_900)
+    expect(load).toHaveBeenCalledTimes(2)
+  }))
