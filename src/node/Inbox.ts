@@ -28,6 +28,11 @@ export class Inbox {
     this.#schedule()
   }
 
+  /** Runs a turn without the scheduler. It must not be called within a turn. */
+  turnNow(): void {
+    this.#take?.()
+  }
+
   takeAll(): ReadonlyArray<Input> {
     const inputs = this.#inputs
     this.#inputs = []

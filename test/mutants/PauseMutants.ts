@@ -85,5 +85,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "node/Ticker.test.ts",
       name: "counts no time that has not passed, in the turns between a pause and the alarm"
     }
+  },
+  {
+    id: "PA08",
+    title: "A late heartbeat waits for another round of the event loop",
+    source: "analysis",
+    file: "node/NodeProgram.ts",
+    find: "inbox.turnNow()",
+    replace: "inbox.offer({ _tag: \"Wake\" })",
+    test: {
+      file: "node/LateAlarm.test.ts",
+      name: "only a leader whose alarm is late takes its turn before the sockets are read"
+    }
   }
 ]
