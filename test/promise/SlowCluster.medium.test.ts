@@ -5,6 +5,7 @@ import type { Input } from "../../src/node/Input.js"
 import { Loop } from "../../src/node/Loop.js"
 import { toTicks } from "../../src/node/Ticker.js"
 import { connect } from "../../src/promise/index.js"
+import type { RealCache } from "../../src/promise/index.js"
 import { simulate } from "../../src/testing/promise/index.js"
 
 const OPTIONS = { prefix: "p:", ttl: "1h", onError: () => {} } as const
@@ -20,7 +21,7 @@ const millisOf = async (
 afterEach(() => void vi.restoreAllMocks())
 
 interface Setting {
-  readonly cache: Awaited<ReturnType<typeof connect>>
+  readonly cache: RealCache & { readonly close: () => Promise<void> }
   readonly url: string
   /** The delay of the writes that arrive from now on. */
   readonly delay: { millis: number }
