@@ -181,5 +181,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "access/loading/SlowWrites.test.ts",
       name: "a long wait is notified once per limit, from a slow write until a fast one"
     }
+  },
+  {
+    id: "SW16",
+    title: "A loader of cachedCalls runs again after its call has returned",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "this.#definition.loadsWithinCall",
+    replace: "false",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a loader of cachedCalls runs once and within its call, which waits only for the claim"
+    }
   }
 ]

@@ -72,12 +72,22 @@ it.each([1_200, 2_000])(
 it("the callers of a hot key wait a second, and share one load in that time", () =>
   withSlowWrites(3_500, async ({ cache }) => {
     const load = vi.fn<() => string>(() => "tea")
-    const { get } = cache.cachedCalls(OPTIONS)
+    const { get } = cache.cachedCalls({ ...OPTIONS, staleFor: "1m" })
     const waits = await Promise.all(
       Array.from({ length: 100 }, (_, at) => sleep(50 * at).then(() => millisOf(get("1", load))))
     )
     expect(Math.max(...waits)).toBeLessThan(PATIENCE_MILLIS)
     expect(load.mock.calls.length).toBeLessThanOrEqual(5)
+  }))
+
+it("a loader of cachedCalls runs once and within its call, which waits only for the claim", () =>
+  withSlowWrites(1_500, async ({ cache }) => {
+    const load = vi.fn<() => string>(() => "tea")
+    const { get } = cache.cachedCalls(OPTIONS)
+    expect(await millisOf(get("1", load))).toBeLessThan(1_500 + PATIENCE_MILLIS)
+    await sleep(3_000)
+    await get("1", load)
+    expect(load).toHaveBeenCalledTimes(1)
   }))
 
 it("a slow load is not repeated, neither while a claim waits nor after it has failed", () =>
