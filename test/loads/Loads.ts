@@ -174,6 +174,14 @@ export const LOADS = {
   "everysec, stall 3 s, then fsync 0.6 s": everysec({ 4: { stall: 3, latency: 0.6 } }),
   "everysec, fsync 0.6 s before load": everysec({ 0: { latency: 0.6 } }),
   "everysec, fsync 1.5 s before load": everysec({ 0: { latency: 1.5 } }),
+  "everysec, fsync 1.5 s before load, 4 MB/s": everysec({
+    0: { latency: 1.5, bytesPerSecond: 4 * MB }
+  }),
+  "everysec, burst in a stall": everysec({ 4: { stall: 5 } }, {
+    from: 6,
+    to: 6.1,
+    perSecond: 3_000
+  }),
   "everysec, fsync 0-1.8 s before load": everysec({ 0: { jitter: 1.8 } }),
   "leader's fsync 0.7 s": slowLeader([0, 1, 2]),
   "leader's fsync 0.7 s, all at the leader": slowLeader([0]),

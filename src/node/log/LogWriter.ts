@@ -176,7 +176,7 @@ export class LogWriter {
     if (this.#isSyncing || !isNeeded()) return
     this.#isSyncing = true
     this.#syncing = this.#fork(
-      Effect.delay(Effect.when(this.#syncNow(), isNeeded), this.#pace.delayMillis).pipe(
+      Effect.delay(Effect.when(this.#syncNow(), isNeeded), this.#pace.planSync()).pipe(
         Effect.ensuring(Effect.sync(() => void (this.#isSyncing = false))),
         // Sync once more if something was written during the sync.
         Effect.map(() => this.#failure === undefined ? this.#syncSoon() : undefined),

@@ -18,8 +18,8 @@ const DISTINCT_SIZES = 1.5
 const TOLERATED_MILLIS = 2_000
 
 /**
- * During a deferred sync, the limit is granted again each time this has passed. So a steady load
- * goes on during a stall, but a burst cannot flood a disk of unknown speed.
+ * During the first sync after a break, the limit is granted again each time this has passed. So a
+ * steady load goes on, but a burst cannot flood a disk of unknown speed.
  */
 const REFILL_MILLIS = 125
 
@@ -32,6 +32,7 @@ export class SyncPace {
   readonly #limit = new UnsyncedLimit()
   readonly #now: () => number
   #latencyMillis = 0
+  #isAfterBreak = false
   #last: Sync = { bytes: 0, millis: 0 }
   /** Syncs that overlap wait for each other, so they are measured as one. */
   readonly #running = { count: 0, bytes: 0, since: 0 }
@@ -42,22 +43,28 @@ export class SyncPace {
   }
 
   /**
-   * The time until the next deferred sync. The first write after a break is synced at once, which
-   * measures the latency. If that is high, syncs follow each other, so that no write waits.
+   * Returns the time until the next deferred sync. The first write after a break is synced at once,
+   * which measures the latency. If that is high, syncs follow each other, so that no write waits.
    */
-  get delayMillis(): number {
-    if (isSlow(this.#last.millis) && !this.#limit.isDiskSlow) return 0
-    return Math.max(0, this.#running.since + INTERVAL_MILLIS - this.#now())
+  planSync(): number {
+    const leftMillis = this.#running.since + INTERVAL_MILLIS - this.#now()
+    const hasLatency = isSlow(this.#last.millis) && !this.#limit.isDiskSlow
+    this.#isAfterBreak = leftMillis < 0 && !hasLatency
+    return hasLatency ? 0 : Math.max(0, leftMillis)
   }
 
   get isSyncing(): boolean {
     return this.#running.count > 0
   }
 
-  /** Without a limit, an overloaded disk would seem fast until a new segment waits for it. */
+  /**
+   * Without a limit, an overloaded disk would seem fast until a new segment waits for it. But if a
+   * fast disk stalls in a deferred sync, writes go on, because it will catch up.
+   */
   mayLeaveUnsynced(bytes: number): boolean {
     const [limit, running] = [this.#limit, this.#running]
     if (!this.isSyncing || limit.isDiskSlow) return bytes <= limit.bytes
+    if (!this.#isAfterBreak) return true
     return bytes - running.bytes <=
       limit.bytes * (1 + (this.#now() - running.since) / REFILL_MILLIS)
   }
@@ -73,10 +80,13 @@ export class SyncPace {
     const sync = { bytes, millis: this.#now() - since }
     this.#latencyMillis = this.#latencyOf(sync)
     this.#last = sync
-    const transferMillis = sync.millis - this.#latencyMillis
+    // Any disk is assumed to transfer the least limit in the target time.
+    const mostMillis = TARGET_MILLIS * bytes / LEAST_BYTES
+    const transferMillis = Math.min(sync.millis - this.#latencyMillis, mostMillis)
     const hasKeptUp = !limit.isDiskSlow && bytes <= limit.bytes && limit.bytes > LEAST_BYTES
     if (hasKeptUp && isSlow(transferMillis) && transferMillis <= TOLERATED_MILLIS) return
-    limit.synced(bytes, transferMillis)
+    // Syncs that follow each other and are mostly latency use less than half of the throughput.
+    limit.synced(bytes, transferMillis < this.#latencyMillis ? 0 : transferMillis)
   }
 
   /** Extends the line through the last two syncs to a sync without bytes. */
@@ -85,8 +95,6 @@ export class SyncPace {
     const estimate = Math.max(bytes, last.bytes) > DISTINCT_SIZES * Math.min(bytes, last.bytes)
       ? millis - bytes * (millis - last.millis) / (bytes - last.bytes)
       : this.#latencyMillis
-    // Any disk is assumed to transfer the least limit in the target time.
-    const least = Math.max(0, millis - TARGET_MILLIS * bytes / LEAST_BYTES)
-    return Math.max(least, Math.min(estimate, millis))
+    return Math.max(0, Math.min(estimate, millis))
   }
 }

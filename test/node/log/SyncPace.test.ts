@@ -18,6 +18,7 @@ const after = (syncs: Syncs) => {
 
 /** Whether so much may be written in the first second of the next sync. */
 const takes = ({ clock, pace }: ReturnType<typeof after>, megabytes: number) => {
+  pace.planSync()
   pace.began(0)
   clock.now += 1_000
   return pace.mayLeaveUnsynced(megabytes * MB)
@@ -28,12 +29,23 @@ describe("during a deferred sync", () => {
     ["go on if small and large syncs are equally slow", [[0.1, 1_500], [3, 1_500]], true],
     ["go on if the usual sync is suddenly slow", [[3, 1], [3, 1_900]], true],
     ["go on again if a larger sync is no slower", [[3, 1], [3, 2_500], [7, 2_500]], true],
+    ["go on if a large sync is mostly latency", [[0.1, 1_525], [2, 2_000]], true],
+    ["wait on a disk of 0.3 MB/s", [[0.1, 340], [0.6, 2_010]], false],
     ["wait if a larger sync is slower", [[0.1, 60], [1, 510]], false],
     ["wait if the usual sync takes over 2 s", [[3, 1], [3, 2_500]], false]
   ])("writes %s", (_, syncs, goOn) => expect(takes(after(syncs), 4)).toBe(goOn))
 
-  it("a burst waits if the disk has only had small syncs", () => {
-    expect([4, 40].map((megabytes) => takes(after([[0.1, 1]]), megabytes))).toEqual([true, false])
+  it("a burst waits only if it is the first load after a break", () => {
+    const afterBreak = (millis: number, megabytes: number) => {
+      const disk = after([[0.1, 1]])
+      disk.clock.now += millis
+      return takes(disk, megabytes)
+    }
+    expect([afterBreak(100, 40), afterBreak(2_000, 4), afterBreak(2_000, 40)]).toEqual([
+      true,
+      true,
+      false
+    ])
   })
 
   it("a second sync that has little left to do does not make the disk seem fast", () => {
@@ -55,5 +67,5 @@ it.each<[string, Syncs, number, number]>([
 ])("a deferred sync begins %s", (_, syncs, breakMillis, delayMillis) => {
   const { clock, pace } = after(syncs)
   clock.now += breakMillis
-  expect(pace.delayMillis).toBe(delayMillis)
+  expect(pace.planSync()).toBe(delayMillis)
 })
