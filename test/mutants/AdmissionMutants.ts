@@ -290,8 +290,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The latency of a disk is taken for a lack of throughput",
     source: "analysis",
     file: "node/log/SyncPace.ts",
-    find: "sync.millis - this.#latencyMillis",
-    replace: "sync.millis",
+    find: "this.#latencyOf(sync)",
+    replace: "0",
     test: {
       file: "loads/Loads.medium.test.ts",
       name: "lets no write wait for the disk: everysec, fsync 1.5 s before load"
@@ -318,7 +318,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "REFILL_MILLIS = 1",
     test: {
       file: "node/log/SyncPace.test.ts",
-      name: "a burst waits if the disk has only had small syncs"
+      name: "a burst waits only if it is the first load after a break"
     }
   },
   {
@@ -370,6 +370,54 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "loads/Loads.medium.test.ts",
       name: "confirms every write: leader's fsync 1.2 s, all at the leader"
+    }
+  },
+  {
+    id: "OV33",
+    title: "Orphans are refused long after an overload",
+    source: "analysis",
+    file: "node/requests/Writes.ts",
+    find: "this.#hasShed && ",
+    replace: "",
+    test: {
+      file: "node/requests/WaitingWrites.test.ts",
+      name: "is kept in a burst that follows an overload, although the node was never idle"
+    }
+  },
+  {
+    id: "OV34",
+    title: "A pipe of large values is no bulk load",
+    source: "analysis",
+    file: "redis/server/UnansweredRequests.ts",
+    find: "this.length, aheadBytes",
+    replace: "this.length, this.#heldBytes",
+    test: {
+      file: "redis/server/Server.medium.test.ts",
+      name: "is a bulk load if two large values take all the room of its connection"
+    }
+  },
+  {
+    id: "OV35",
+    title: "A burst waits for the stall of a fast disk",
+    source: "analysis",
+    file: "node/log/SyncPace.ts",
+    find: "(!this.#isAfterBreak)",
+    replace: "(false)",
+    test: {
+      file: "node/log/SyncPace.test.ts",
+      name: "a burst waits only if it is the first load after a break"
+    }
+  },
+  {
+    id: "OV36",
+    title: "A disk with a high latency is slow at a quarter of its throughput",
+    source: "analysis",
+    file: "node/log/SyncPace.ts",
+    find: "transferMillis < this.#latencyMillis",
+    replace: "false",
+    test: {
+      file: "node/log/SyncPace.test.ts",
+      name: "writes go on if a large sync is mostly latency"
     }
   }
 ]

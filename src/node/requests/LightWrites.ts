@@ -10,6 +10,9 @@ import type { Trials } from "../../service/StateMachine.js"
 import type { Sender } from "./Sender.js"
 import type { Waiting, WaitingWrites } from "./WaitingWrites.js"
 
+/** After this time without a backlog, an overload is over, and the next burst keeps its orphans. */
+export const CALM_MILLIS = 500
+
 export class LightWrites {
   /** The pending light writes, which have a small window of their own. */
   count = 0

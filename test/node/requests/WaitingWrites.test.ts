@@ -195,6 +195,17 @@ describe("the waiting write of a closed connection", () => {
     expect([failed, send()]).toEqual([["LATE Overloaded", "SET Overloaded"], "del"])
   })
 
+  it("is kept in a burst that follows an overload, although the node was never idle", () => {
+    const node = overloaded()
+    node.add("LATE", connection(), 1)
+    node.writes.expire(1, true)
+    node.apply(2)
+    node.writes.expire(100, true)
+    const { failed, writes } = closed(Array(25).fill("SET").join(" "), connection(), node)
+    writes.expire(101, true)
+    expect(failed).toEqual(["LATE Overloaded"])
+  })
+
   it("is passed by connect and by a kill", () => {
     const { add, send } = closed("SET")
     add("connect", new Sender())

@@ -71,6 +71,16 @@ describe("a client of the Redis server", () => {
       })
   )
 
+  it.scopedLive("is a bulk load if two large values take all the room of its connection", () =>
+    Effect.gen(function*() {
+      const { connect, node } = yield* serve()
+      const client = yield* connect
+      node.held = true
+      client.send(request("SET", "a", "v".repeat(2_500_000)).repeat(2))
+      for (const call of yield* called(node, 2)) call.answer()
+      expect(node.senders[0]!.isPatient).toBe(true)
+    }))
+
   it.scopedLive("receives the same replies if its bytes arrive one by one", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
