@@ -232,7 +232,10 @@ export const LOADS = {
     it.changeDisks(0.001, { bytesPerSecond: 2.4 * MB }, it.members.slice(1))
     return overload(it, 2)
   }],
-  "overload 2x, all at the leader": [{ disk }, (it) => overload(it, 2, { writers: [writerAt(it, 0)] })],
+  "overload 2x, all at the leader": [
+    { disk },
+    (it) => overload(it, 2, { writers: [writerAt(it, 0)] })
+  ],
   "overload 3x, links": [{ linkBytesPerSecond: 2 * MB }, (it) => overload(it, 3)],
   "overload 2x, connect": [{ disk }, (it) => overload(it, 2, { writers: clients(it, 12) })],
   "overload 5x, connect": [{ disk }, (it) => overload(it, 5, { writers: clients(it, 12) })],

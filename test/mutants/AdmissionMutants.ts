@@ -401,8 +401,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A burst waits for the stall of a fast disk",
     source: "analysis",
     file: "node/log/SyncPace.ts",
-    find: "(!this.#isAfterBreak)",
-    replace: "(false)",
+    find: "(this.#isAfterBreak)",
+    replace: "(true)",
     test: {
       file: "node/log/SyncPace.test.ts",
       name: "a burst waits only if it is the first load after a break"
@@ -418,6 +418,18 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "node/log/SyncPace.test.ts",
       name: "writes go on if a large sync is mostly latency"
+    }
+  },
+  {
+    id: "OV37",
+    title: "The backlog grows for two whole syncs after a disk has lost its throughput",
+    source: "analysis",
+    file: "node/log/SyncPace.ts",
+    find: "return !this.#wasTolerated",
+    replace: "return true",
+    test: {
+      file: "node/log/SyncPace.test.ts",
+      name: "writes wait once a growing sync outlasts one that was tolerated"
     }
   }
 ]

@@ -33,6 +33,7 @@ export class SyncPace {
   readonly #now: () => number
   #latencyMillis = 0
   #isAfterBreak = false
+  #wasTolerated = false
   #last: Sync = { bytes: 0, millis: 0 }
   /** Syncs that overlap wait for each other, so they are measured as one. */
   readonly #running = { count: 0, bytes: 0, since: 0 }
@@ -64,9 +65,13 @@ export class SyncPace {
   mayLeaveUnsynced(bytes: number): boolean {
     const [limit, running] = [this.#limit, this.#running]
     if (!this.isSyncing || limit.isDiskSlow) return bytes <= limit.bytes
-    if (!this.#isAfterBreak) return true
-    return bytes - running.bytes <=
-      limit.bytes * (1 + (this.#now() - running.since) / REFILL_MILLIS)
+    const millis = this.#now() - running.since
+    if (this.#isAfterBreak) {
+      return bytes - running.bytes <= limit.bytes * (1 + millis / REFILL_MILLIS)
+    }
+    // If the disk has lost its throughput, the larger sync takes longer than the tolerated one.
+    return !this.#wasTolerated || running.bytes <= limit.bytes ||
+      !isSlow(millis - this.#last.millis)
   }
 
   began(unsyncedBytes: number): void {
@@ -84,9 +89,10 @@ export class SyncPace {
     const mostMillis = TARGET_MILLIS * bytes / LEAST_BYTES
     const transferMillis = Math.min(sync.millis - this.#latencyMillis, mostMillis)
     const hasKeptUp = !limit.isDiskSlow && bytes <= limit.bytes && limit.bytes > LEAST_BYTES
-    if (hasKeptUp && isSlow(transferMillis) && transferMillis <= TOLERATED_MILLIS) return
     // Syncs that follow each other and are mostly latency use less than half of the throughput.
-    limit.synced(bytes, transferMillis < this.#latencyMillis ? 0 : transferMillis)
+    const busyMillis = transferMillis < this.#latencyMillis ? 0 : transferMillis
+    this.#wasTolerated = hasKeptUp && isSlow(busyMillis) && busyMillis <= TOLERATED_MILLIS
+    if (!this.#wasTolerated) limit.synced(bytes, busyMillis)
   }
 
   /** Extends the line through the last two syncs to a sync without bytes. */

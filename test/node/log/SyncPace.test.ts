@@ -48,6 +48,13 @@ describe("during a deferred sync", () => {
     ])
   })
 
+  it("writes wait once a growing sync outlasts one that was tolerated", () => {
+    const { clock, pace } = after([[2, 1], [3, 1_500]])
+    pace.began(4.5 * MB)
+    const mayGoOn = (millis: number) => (clock.now += millis, pace.mayLeaveUnsynced(9 * MB))
+    expect([mayGoOn(1_600), mayGoOn(300)]).toEqual([true, false])
+  })
+
   it("a second sync that has little left to do does not make the disk seem fast", () => {
     const { clock, pace } = after([[0.1, 60]])
     pace.began(2 * MB)

@@ -1,0 +1,25 @@
+import { expect, it } from "vitest"
+import { Sender } from "../../../../src/node/requests/Sender.js"
+import { LineOracle } from "../../../../src/sim/oracles/process/LineOracle.js"
+
+it.each([
+  ["a closed connection", { hasEnded: true }, "Done", ["pipeline-order"]],
+  ["a closed connection that is then refused", { hasEnded: true }, "Refused", []],
+  ["an open connection", {}, "Done", []],
+  ["a bulk load", { hasEnded: true, isPatient: true }, "Done", []]
+])("the oracle judges a write that passes that of %s", (_, state, _tag, expected) => {
+  const violated: Array<string> = []
+  const answers: Array<(outcome: object) => void> = []
+  const world = { violate: (name: string) => violated.push(name) }
+  const write = (_: unknown, answer: typeof answers[0]) => answers.push(answer)
+  const node = new LineOracle(world as never, {} as never).watch(
+    { write, status: () => ({}) } as never
+  )
+  for (const each of [state, {}]) {
+    const sender = Object.assign(new Sender({ isConnection: true }), each)
+    node.write(Uint8Array.of(1), () => {}, undefined, sender)
+  }
+  answers[1]!({ _tag: "Done" })
+  answers[0]!({ _tag })
+  expect(violated).toEqual(expected)
+})
