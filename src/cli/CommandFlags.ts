@@ -86,8 +86,7 @@ export const ofProcess = {
     default: REQUEST_TIMEOUT_MILLIS,
     warnsOfVariable: true,
     section: "tuning",
-    help: "time limit for the reads and writes of clients. If your clients give up sooner and " +
-      "retry, lower it to their timeout"
+    help: "time limit for requests of clients"
   },
   http: {
     ...Flag.address("HOST:PORT"),

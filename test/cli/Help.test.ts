@@ -7,7 +7,7 @@ import * as Help from "../../src/cli/Help.js"
 
 const COLUMNS = 80
 /** Two screens. */
-const LINES = 150
+const LINES = 140
 
 const specs: Readonly<Record<string, Flags.Table>> = {
   node: CommandFlags.node,
