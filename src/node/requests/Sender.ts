@@ -29,7 +29,7 @@ export class Sender {
     this.isPatient = isPatient
   }
 
-  /** @internal The client has closed the connection, or its sending side. */
+  /** @internal The connection is closed, or takes no more requests from its client. */
   end(): void {
     this.hasEnded = true
     if (this.hasLeft && this.inLine > 0) this.onLeft?.()
