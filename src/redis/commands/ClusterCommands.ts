@@ -22,9 +22,16 @@ const LAST_SLOT = KeySlot.SLOTS - 1
 const INVALID_SLOT = "ERR Invalid slot"
 const INVALID_SLOT_OR_COUNT = "ERR Invalid slot or number of keys"
 
-/** The members that cluster clients can connect to, the master first. */
+/**
+ * The members that cluster clients can connect to, the master first. Clients forget those that are
+ * not listed, so a node that may be cut off lists all of them.
+ */
 const reachable = (server: Server, client: Client): ReadonlyArray<ReachableNode> => {
-  const members = MemberRoles.all(server, client).filter(MemberRoles.isReachable)
+  const isCutOff = server.status().leader === undefined &&
+    MemberRoles.usableVoters(server) < MemberRoles.quorum(server)
+  const members = MemberRoles.all(server, client).filter((node): node is ReachableNode =>
+    (node.isUp || isCutOff) && node.endpoint !== undefined
+  )
   const first = members.find(({ isLeader }) => isLeader) ?? MemberRoles.self(server, client)
   return [first, ...members.filter(({ id }) => id !== first.id)]
 }
@@ -63,7 +70,7 @@ const shardId: Run = (_words, out, _client, { status }) =>
   out.text(MemberRoles.nameOf(status(), ""))
 
 const writeShardNode = (
-  { endpoint, id }: ReachableNode,
+  { endpoint, id, isUp }: ReachableNode,
   isMaster: boolean,
   server: Server,
   out: Writer
@@ -76,7 +83,7 @@ const writeShardNode = (
     ["endpoint", endpoint.host],
     ["role", isMaster ? "master" : "replica"],
     ["replication-offset", status.appliedIndex],
-    ["health", "online"]
+    ["health", isUp ? "online" : "fail"]
   ] as const
   out.map(fields.length)
   for (const [name, value] of fields) {

@@ -47,7 +47,7 @@ const master = (name: string, node: ReachableNode, server: Server, client: Clien
   "config-epoch": server.status().term,
   "num-slaves": others(server, client, node).length,
   "num-other-sentinels": others(server, client, MemberRoles.self(server, client)).length,
-  quorum: quorumOf(server)
+  quorum: MemberRoles.quorum(server)
 })
 
 const replica = (node: ClusterNode, leader: ClusterNode | undefined, server: Server): Fields => ({
@@ -59,11 +59,6 @@ const replica = (node: ClusterNode, leader: ClusterNode | undefined, server: Ser
   "slave-priority": 100,
   "replica-announced": 1
 })
-
-const votersOf = (server: Server): ReadonlyArray<string> =>
-  server.status().membership.members.flatMap(({ id, role }) => role === "Learner" ? [] : [id])
-
-const quorumOf = (server: Server): number => Math.floor(votersOf(server).length / 2) + 1
 
 const getMasterAddress: Run = (_words, out, client, server) => {
   const leader = MemberRoles.leader(server, client)
@@ -108,11 +103,9 @@ const getSentinels: Run = (_words, out, client, server) => {
   }
 }
 
-const checkQuorum: Run = (_words, out, client, server) => {
-  const voters = votersOf(server)
-  const usable =
-    MemberRoles.all(server, client).filter(({ id, isUp }) => isUp && voters.includes(id)).length
-  if (usable >= quorumOf(server)) {
+const checkQuorum: Run = (_words, out, _client, server) => {
+  const usable = MemberRoles.usableVoters(server)
+  if (usable >= MemberRoles.quorum(server)) {
     out.simple(`OK ${usable} usable Sentinels. Quorum and failover authorization can be reached`)
   } else {
     out.error(

@@ -21,7 +21,7 @@ export interface ClusterNode {
   readonly isUp: boolean
 }
 
-/** A member that is up and whose address for Redis clients is known. */
+/** A member whose address for Redis clients is known. */
 export interface ReachableNode extends ClusterNode {
   readonly endpoint: Endpoint
 }
@@ -91,3 +91,14 @@ export const all = (server: Server, requester?: Requester): ReadonlyArray<Cluste
  */
 export const leader = (server: Server, requester?: Requester): ReachableNode | undefined =>
   all(server, requester).filter(isReachable).find((node) => node.isLeader)
+
+const votersOf = (server: Server): ReadonlyArray<NodeId> =>
+  server.status().membership.members.flatMap(({ id, role }) => role === "Learner" ? [] : [id])
+
+export const quorum = (server: Server): number => Math.floor(votersOf(server).length / 2) + 1
+
+/** The number of voters that are up. */
+export const usableVoters = (server: Server): number => {
+  const voters = votersOf(server)
+  return all(server).filter(({ id, isUp }) => isUp && voters.includes(id)).length
+}
