@@ -41,6 +41,11 @@ export interface RedisOptions {
   readonly tls?: TlsOptions | undefined
   /** The path of a file of users and their rules (docs/permissions.md). ACL LOAD reads it again. */
   readonly usersFile?: string | undefined
+  /**
+   * After this time without a leader, but at least five election timeouts, the node closes the
+   * Redis connections that need a leader. 0 keeps them open. Default 5 seconds.
+   */
+  readonly leaderlessTimeout?: Duration | undefined
 }
 
 /** The severity of a log message. */

@@ -7,7 +7,10 @@ export const readModes: ReadonlyArray<ReadMode> = ["linearizable", "lease", "loc
 /** The default of the option `requestTimeout`. */
 export const REQUEST_TIMEOUT_MILLIS = 5_000
 
-/** The name of the connections of `raftcache import`, which `--request-timeout` spares. */
+/**
+ * The name of the connections of `raftcache import`, which `--request-timeout` and
+ * `--leaderless-timeout` spare.
+ */
 export const IMPORT_NAME = "raftcache-import"
 
 /** Maximum number of pending writes. Further ones are refused. */

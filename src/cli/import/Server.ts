@@ -53,8 +53,9 @@ export const open = (
     )
     const options = { stringLimitBytes: VALUE_LIMIT_BYTES, takePush }
     const { ask, send } = yield* named(RedisClient.open(address, options))
-    // Unlike CLIENT SETNAME, this needs no permission. A proxy may refuse it, which does no harm.
-    if (name === "the cluster") yield* named(send([["HELLO", "2", "SETNAME", IMPORT_NAME]]))
+    // The source may be a raftcache, too. Unlike CLIENT SETNAME, this needs no permission. Another
+    // server may refuse it, which does no harm.
+    if (name !== "the proxy") yield* named(send([["HELLO", "2", "SETNAME", IMPORT_NAME]]))
     let selected = 0
     const select: Server["select"] = (database) =>
       Effect.gen(function*() {

@@ -170,6 +170,15 @@ export const duration: Kind<number> = {
   )
 }
 
+/** Like `duration`, where 0 turns something off. */
+export const durationOrZero: Kind<number> = {
+  syntax: Flag.restrict(time, "0, or a time such as 10s", (millis) => millis >= 0),
+  ...expecting(
+    `0, or a duration such as 300 (milliseconds) or "5 seconds"`,
+    (given) => toMillis(given) >= 0 ? toMillis(given) : undefined
+  )
+}
+
 export const callback = <A>(): Kind<A> =>
   expecting("a function", (given) => typeof given === "function" ? given as A : undefined)
 

@@ -57,6 +57,7 @@ export interface Redis {
   readonly password?: string
   readonly tls?: TlsOptions.ServerTls
   readonly usersFile?: string
+  readonly leaderlessTimeout?: number
 }
 
 const REQUIRED = { isRequired: true, ifWrong: "refuse" } as const
@@ -112,6 +113,7 @@ const redis: Table<Redis> = {
   host: { kind: Kinds.text, default: "127.0.0.1", ifWrong: "default" },
   password: { kind: Kinds.password, ifWrong: "refuse" },
   usersFile: { kind: Kinds.text, ifWrong: "refuse" },
+  leaderlessTimeout: { kind: Kinds.durationOrZero, ifWrong: "default" },
   tls: { kind: group(TlsOptions.server), ifWrong: "refuse" }
 }
 

@@ -78,6 +78,8 @@ export interface Link {
   /** Sends a note, unless the connection is closed or full. */
   readonly offer: (note: Uint8Array) => void
   readonly isConnected: () => boolean
+  /** Whether the last attempt to connect was refused (`Options.refused`). */
+  readonly isRefused: () => boolean
   /** Closes the connection, if there is one. The link then dials again. */
   readonly disconnect: () => void
   /**
@@ -98,6 +100,7 @@ export const make = (options: Options): Link => {
   const queue = new SendQueue()
   const peerSeen = Effect.unsafeMakeLatch()
   let connection: TcpConnection.Connection | undefined
+  let isRefused = false
 
   const flush = (): void => {
     while (true) {
@@ -127,11 +130,13 @@ export const make = (options: Options): Link => {
   const handlers: Handlers = {
     established: (opened) => {
       connection = opened
+      isRefused = false
       sendNotes()
       fork(Effect.logDebug(`connected to ${peer}, speaking protocol ${opened.version()}`))
       flush()
     },
     drained: flush,
+    ended: (wasRefused) => void (isRefused = wasRefused),
     lost: () => {
       connection = undefined
       queue.clear()
@@ -143,6 +148,7 @@ export const make = (options: Options): Link => {
     sendNotes,
     offer: (note) => connection?.isFull() === false ? connection.writeNote(note) : undefined,
     isConnected: () => connection !== undefined,
+    isRefused: () => isRefused,
     disconnect: () => connection?.close("Lost", "this node closed it"),
     wake: () => void peerSeen.unsafeOpen(),
     run: redial(options, handlers, peerSeen)
@@ -157,6 +163,8 @@ const backOffMillis = (failures: number): Effect.Effect<number> => {
 interface Handlers {
   readonly established: (connection: TcpConnection.Connection) => void
   readonly drained: () => void
+  /** Called when any attempt or connection has ended. */
+  readonly ended: (wasRefused: boolean) => void
   /** Called when an established connection has ended, unless this node no longer needed it. */
   readonly lost: () => void
 }
@@ -255,6 +263,7 @@ const dial = (
       },
       closed: (ending) => {
         if (isAdmitted && ending.reason !== "Stopped") handlers.lost()
+        handlers.ended(isRefusal(ending))
         if (isRefusal(ending)) options.refused(peer)
         const isTlsFailure = socket.isEncrypted && !ending.established
         const explained = isTlsFailure ? ClusterSecret.explain(ending.code) : undefined

@@ -119,6 +119,7 @@ export const layer = (options: Options): Layer.Layer<Network | Endpoints> =>
       },
       of: (peer) => state.endpoints.get(peer),
       isConnected: (peer) => state.running?.isConnected(peer) === true,
+      isRefusing: (peer) => state.running?.isRefusing(peer) === true,
       subscriptions: state.subscriptions,
       uses: state.uses
     })
@@ -146,6 +147,7 @@ interface Running {
   readonly sendNotes: () => void
   readonly offer: (note: Uint8Array) => void
   readonly isConnected: (peer: string) => boolean
+  readonly isRefusing: (peer: string) => boolean
 }
 
 const behindGate = (receiver: Receiver, isOpen: Gate["isOpen"]): Receiver => ({
@@ -222,7 +224,8 @@ const run = (
       },
       sendNotes: links.sendNotes,
       offer: links.offer,
-      isConnected: (peer) => links.get(peer)?.isConnected() === true
+      isConnected: (peer) => links.get(peer)?.isConnected() === true,
+      isRefusing: (peer) => links.get(peer)?.isRefused() === true && !listener.has(peer)
     }
     links.update(state.addresses)
     yield* Effect.addFinalizer(() => Effect.sync(() => void (state.running = undefined)))

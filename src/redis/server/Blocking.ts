@@ -12,7 +12,7 @@ import type { WaitRequest } from "./Request.js"
 export interface Host {
   readonly client: Client
   readonly server: Server
-  /** Whether the server is stopping, and will close the connection (`Connection.dismiss`). */
+  /** Whether the server will close the connection anyway (`Connection.dismiss`). */
   readonly isDismissed: () => boolean
   /** Makes the connection close after the reply, without starting further requests. */
   readonly close: () => void

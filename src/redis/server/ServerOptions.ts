@@ -2,7 +2,7 @@
  * The options of the Redis server, and the table that checks them and declares their flags. Its
  * rows are like those of live/options/OptionTable.ts.
  */
-import type { Redacted } from "effect"
+import type { Duration, Redacted } from "effect"
 import * as ScriptBudget from "../../kv/commands/ScriptBudget.js"
 import * as Flag from "../../live/options/Flag.js"
 import type { Table } from "../../live/options/OptionCheck.js"
@@ -15,6 +15,7 @@ import * as Members from "../../service/Members.js"
 import { readModes } from "../../service/RequestRules.js"
 import * as Notifications from "../state/Notifications.js"
 import * as Users from "../state/Users.js"
+import * as Leaderless from "./Leaderless.js"
 
 /** Default maximum number of open connections. */
 export const CONNECTIONS_LIMIT = 10_000
@@ -71,6 +72,11 @@ export interface Options {
    * 1 GiB. By default only their time is limited.
    */
   readonly scriptWorkLimit?: number
+  /**
+   * After this time without a leader, but at least five election timeouts, the node closes the
+   * Redis connections that need a leader. 0 keeps them open. Default 5 seconds.
+   */
+  readonly leaderlessTimeout?: Duration.DurationInput | undefined
   /** Read mode of a new connection. Default `linearizable`. */
   readonly reads?: ReadMode
   /** Makes the server speak TLS. By default, nothing is encrypted. */
@@ -79,7 +85,8 @@ export interface Options {
 
 /** The options with their defaults. */
 export type Checked =
-  & Required<Omit<Options, Optional>>
+  & Required<Omit<Options, Optional | "leaderlessTimeout">>
+  & { readonly leaderlessTimeout: number }
   & Pick<Options, Exclude<Optional, "password" | "tls">>
   & { readonly password?: string | undefined; readonly tls?: TlsOptions.ServerTls | undefined }
 
@@ -139,7 +146,18 @@ export const table: Table<Checked> = {
       ...Flag.restrict(Flag.text("NAME"), "a name without spaces", (name) => /^[!-~]+$/.test(name)),
       name: "sentinel-name",
       section: "clients",
-      help: "name of the cluster for clients of Redis Sentinel"
+      help: "master name for Sentinel clients"
+    }
+  },
+  leaderlessTimeout: {
+    kind: Kinds.durationOrZero,
+    default: Leaderless.DEFAULT_TIMEOUT_MILLIS,
+    ifWrong: "default",
+    flag: {
+      placeholder: "MS",
+      warnsOfVariable: true,
+      section: "clients",
+      help: "disconnect Redis clients after so long without a leader; 0: never"
     }
   },
   scriptWorkLimit: {
@@ -148,8 +166,7 @@ export const table: Table<Checked> = {
     flag: {
       otherwise: "none",
       section: "clients",
-      help: "limit for the work of a Lua script that is sent to this node. A script that " +
-        "exceeds it is stopped and undone"
+      help: "a Lua script that is sent to this node is stopped and undone after so much work"
     }
   },
   notifyKeyspaceEvents: {
@@ -164,7 +181,7 @@ export const table: Table<Checked> = {
       ),
       otherwise: "none",
       section: "clients",
-      help: "keyspace notifications, as in Redis: KEA for all"
+      help: "as in Redis: KEA for all notifications"
     }
   }
 }

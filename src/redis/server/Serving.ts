@@ -35,9 +35,11 @@ import { Tracking } from "../state/Tracking.js"
 import { Watches } from "../state/Watches.js"
 import { Connection } from "./Connection.js"
 import { ConnectionTurns } from "./ConnectionTurns.js"
+import * as Leaderless from "./Leaderless.js"
+import * as SentinelEvents from "./SentinelEvents.js"
+import { CHECK_MILLIS } from "./ServerContext.js"
 import type { Shared } from "./ServerContext.js"
 import type { Checked } from "./ServerOptions.js"
-import * as SwitchMaster from "./SwitchMaster.js"
 import { TimeSlices } from "./TimeSlices.js"
 
 /**
@@ -117,7 +119,8 @@ export const make = (options: Options): Effect.Effect<Server, ListenError, Needs
     yield* monitor.addServer(Metric.bind(ServerMetrics.table, { server }))
     const warning = warningOf(fork)
     const shared = makeShared(connections, node, server, options, warning)
-    const acceptor = acceptorOf(connections, shared, fork, warning)
+    const observe = observerOf(connections, shared, options, fork)
+    const acceptor = acceptorOf(connections, shared, observe, warning)
     const bound = yield* Effect.acquireRelease(
       (yield* Listener).listen(acceptor),
       (listener) => close(node, server, listener, connections)
@@ -135,11 +138,10 @@ const warningOf = (fork: (effect: Effect.Effect<void>) => void): Acceptor["warni
 const acceptorOf = (
   connections: Set<Connection>,
   shared: Shared,
-  fork: (effect: Effect.Effect<void>) => void,
+  observe: () => void,
   warning: Acceptor["warning"]
 ): Acceptor => {
   const { clientMemory, connectionsLimit, totals } = shared.server
-  const observe = observerOf(shared.server, fork)
   let lastId = 0
   return {
     warning,
@@ -184,19 +186,29 @@ const logsOf = (fork: (effect: Effect.Effect<void>) => void): Pick<Server, "advi
 
 /**
  * Returns a function to call for each new connection. While any client is connected, the server
- * checks ten times a second for a new leader and for short memory, and samples the counters from
+ * checks its leader and its memory ten times a second, and samples the counters from
  * which INFO computes rates. Effect's `Schedule` is not used: on an idle node, it would cost more
  * CPU time than these jobs.
  */
-const observerOf = (server: Server, fork: (effect: Effect.Effect<void>) => void): () => void => {
-  const checkMaster = SwitchMaster.make(server)
+const observerOf = (
+  connections: ReadonlySet<Connection>,
+  shared: Shared,
+  { leaderlessTimeout }: Options,
+  fork: (effect: Effect.Effect<void>) => void
+): () => void => {
+  const { server } = shared
+  const checks = [
+    SentinelEvents.switchMaster(server),
+    SentinelEvents.masterDown(shared),
+    Leaderless.make(shared, connections, leaderlessTimeout)
+  ]
   let isObserving = false
   const look: Effect.Effect<void> = Effect.suspend(() => {
-    checkMaster()
+    for (const check of checks) check()
     server.clientMemory.check()
     server.rates.sample(server.loop.monotonicMillis())
     isObserving = server.connections.size > 0
-    return isObserving ? Effect.delay(look, SwitchMaster.CHECK_MILLIS) : Effect.void
+    return isObserving ? Effect.delay(look, CHECK_MILLIS) : Effect.void
   })
   return () => {
     if (!isObserving) fork(look)

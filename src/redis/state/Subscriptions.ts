@@ -54,7 +54,7 @@ export const isSubscribed = ({ subscribed: { channel, pattern, shard } }: Subscr
   channel.size > 0 || pattern.size > 0 || shard.size > 0
 
 /** The channels of client-side caching and of Sentinel, whose messages each node makes itself. */
-const OWN_CHANNEL = /^(__redis__:invalidate|\+switch-master)$/
+const OWN_CHANNEL = /^(__redis__:invalidate|\+switch-master|\+sdown)$/
 
 /** Whether the client subscribes to anything that is published through the log. */
 export const isFedByLog = ({ subscribed: { channel, pattern, shard } }: Subscriber): boolean =>

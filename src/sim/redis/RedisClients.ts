@@ -8,6 +8,7 @@ import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Node } from "../../node/Node.js"
 import type { Server } from "../../redis/commands/Command.js"
+import * as Leaderless from "../../redis/server/Leaderless.js"
 import * as ServerOptions from "../../redis/server/ServerOptions.js"
 import * as Serving from "../../redis/server/Serving.js"
 import * as Users from "../../redis/state/Users.js"
@@ -42,6 +43,7 @@ export const OPTIONS: Serving.Options = {
   connectionsLimit: ServerOptions.CONNECTIONS_LIMIT,
   clusterMode: true,
   groupName: ServerOptions.GROUP_NAME,
+  leaderlessTimeout: Leaderless.DEFAULT_TIMEOUT_MILLIS,
   notifyKeyspaceEvents: "",
   certificate: undefined,
   draw: () => 0

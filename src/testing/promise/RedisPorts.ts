@@ -106,6 +106,7 @@ export class RedisPorts {
       announce: () => {},
       of: (id) => hostOf(id) && { host: HOST, port: this.portOf(hostOf(id)!.number) },
       isConnected: (id) => hostOf(id)?.status === "Running",
+      isRefusing: (id) => hostOf(id)?.process === undefined,
       subscriptions: {
         set: (kind, name, clients) => {
           own.set(`${kind} ${name}`, { kind, name, clients })
