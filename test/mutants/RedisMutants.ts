@@ -11,6 +11,8 @@ const own = (id: string, title: string, file: string, find: string, replace: str
   replace
 })
 
+const LEADERLESS = "redis/server/Leaderless.test.ts"
+
 export const mutants: ReadonlyArray<Mutant> = [
   own(
     "N01",
@@ -176,6 +178,85 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "redis/commands/SubscribeCommands.test.ts",
       name: "is not started by an earlier write"
+    }
+  },
+  own(
+    "N24",
+    "A node ends its connections in an ordinary election",
+    "server/Leaderless.ts",
+    "if (episode.millis < delay) return",
+    ""
+  ),
+  {
+    ...own(
+      "N25",
+      "A node without a leader ends the connections of stale readers",
+      "server/Leaderless.ts",
+      " && reads !== \"stale\" && use !== \"StaleReads\"",
+      ""
+    ),
+    test: { file: LEADERLESS, name: "keeps a connection that has sent SET a 1, RAFT READS stale" }
+  },
+  own(
+    "N26",
+    "A node without a leader leaves accepted writes unanswered",
+    "server/Connection.ts",
+    "this.unanswered.refuseReads()",
+    "this.unanswered.clear()"
+  ),
+  {
+    id: "N27",
+    title: "A node without a leader keeps the unsent writes of closed connections",
+    source: "analysis",
+    application: "redis",
+    file: "node/requests/Writes.ts",
+    find: "ORPHANS_MILLIS = 2_000",
+    replace: "ORPHANS_MILLIS = Infinity"
+  },
+  {
+    ...own(
+      "N28",
+      "A node that is starting ends its connections",
+      "server/Leaderless.ts",
+      " || losses === 0",
+      ""
+    ),
+    test: { file: LEADERLESS, name: "keeps its clients if it has had no leader since its start" }
+  },
+  {
+    ...own(
+      "N29",
+      "Several short elections count as one outage",
+      "server/Leaderless.ts",
+      "{ losses, millis: 0,",
+      "{ losses, millis: episode.millis,"
+    ),
+    test: { file: LEADERLESS, name: "does not add up several elections" }
+  },
+  {
+    ...own(
+      "N30",
+      "A node ends its connections although no other can have a leader",
+      "server/Leaderless.ts",
+      " && endpoints.isRefusing?.(id) !== true",
+      ""
+    ),
+    test: {
+      file: LEADERLESS,
+      name: "keeps its clients while no quorum can exist elsewhere, and for 5 s more"
+    }
+  },
+  {
+    ...own(
+      "N31",
+      "+sdown is published while the lost leader still holds writes",
+      "server/SentinelEvents.ts",
+      "Leaderless.delayMillis(shared) + answerMillis",
+      "0"
+    ),
+    test: {
+      file: LEADERLESS,
+      name: "is published once, when a lost leader has had time to answer its writes"
     }
   }
 ]

@@ -70,6 +70,8 @@ export class FakeNode {
   private wake: () => void = () => {}
 
   leader: string | undefined = "n1"
+  leaderLosses = 0
+  electionTimeoutTicks = 30
 
   readonly status = (): Status => ({
     id: "n1",
@@ -114,12 +116,14 @@ export class FakeNode {
   /** Where the other nodes serve clients, by node id. */
   readonly served = new Map<string, Endpoint>()
   readonly disconnected = new Set<string>()
+  readonly refusing = new Set<string>()
   announced: Endpoint | undefined
 
   readonly endpoints: Endpoints["Type"] = {
     announce: (endpoint) => void (this.announced = endpoint),
     of: (peer) => this.served.get(peer),
     isConnected: (peer) => !this.disconnected.has(peer),
+    isRefusing: (peer) => this.refusing.has(peer),
     subscriptions: new ClusterSubscriptions()
   }
 
@@ -130,7 +134,12 @@ export class FakeNode {
       status: this.status,
       features: this.features,
       historyId: () => "fake",
-      state: () => this.state,
+      state: () => ({
+        ...this.state,
+        leader: this.leader,
+        config: { ...this.state.config, electionTimeoutTicks: this.electionTimeoutTicks }
+      }),
+      leaderLosses: () => this.leaderLosses,
       stopped: Effect.never,
       drain: Effect.sync(() => {
         this.hasLeft = true

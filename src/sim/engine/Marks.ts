@@ -141,7 +141,11 @@ export const required = [
 ] as const
 
 /** Only the applications `clients` and `redis` can reach these, so no soak requires them. */
-const ofClients = ["write of a client shed", "bulk load outlasted the timeout"] as const
+const ofClients = [
+  "write of a client shed",
+  "bulk load outlasted the timeout",
+  "connection ended for lack of a leader"
+] as const
 
 export type Mark = (typeof required | typeof ofClients)[number]
 

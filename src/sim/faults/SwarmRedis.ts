@@ -1,6 +1,7 @@
 /**
  * Adds Redis clients to a run, and the events that matter most to their connections: planned stops,
- * also of a node without a leader, and outages after which a node catches up by a snapshot.
+ * also of a node without a leader, outages after which a node catches up by a snapshot, and
+ * partitions that are long enough for a node to end its connections.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, Scenario } from "./Scenario.js"
@@ -10,6 +11,8 @@ const EVENTS_LIMIT = 4
 
 /** Longer than a server that stops waits for its pending replies. */
 const STOP_MICROS = 3_000_000
+
+const PARTITION = { perMille: 200, leastMicros: 5_000_000, mostMicros: 9_000_000 }
 
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   const { electionTimeoutMillis, faults, nodes, safetyMicros } = scenario
@@ -30,10 +33,23 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     }, stop]])
   }
   const added = range(dice.between(0, EVENTS_LIMIT)).flatMap(draw)
+  const redisClients = dice.between(3, 5)
+  const partition: Fault = {
+    atMicros: dice.below(safetyMicros),
+    forMicros: dice.between(PARTITION.leastMicros, PARTITION.mostMicros),
+    trouble: {
+      _tag: "Isolate",
+      node: dice.chance(500) ? "leader" : dice.below(nodes),
+      direction: "both"
+    }
+  }
+  const hasPartition = dice.chance(PARTITION.perMille)
+  if (hasPartition) added.push(partition)
   return {
     ...scenario,
     application: "redis",
-    redisClients: dice.between(3, 5),
+    redisClients,
+    safetyMicros: safetyMicros + (hasPartition ? partition.forMicros : 0),
     faults: [...faults, ...added].sort((one, other) => one.atMicros - other.atMicros)
   }
 }

@@ -237,10 +237,11 @@ export class ConnectionOracle {
 
   /**
    * A server leaves requests unanswered only when it stops, ends a blocking command so, or has
-   * refused a SELECT.
+   * refused a SELECT. If it sends a client away, it answers at least the writes that it accepted.
    */
   #checkEnding(): void {
-    const { calls, ending, stopMicros } = this.#transcript
+    const { calls, ending, isSentAway, stopMicros } = this.#transcript
+    if (isSentAway && calls.every(({ answer, isAccepted }) => answer || !isAccepted)) return
     const last = calls.findLast(({ answer, request }) => answer && request.kind === "select")
     if (last !== undefined && last.answer!.reply !== "OK") return
     const kind = this.#call?.request.kind

@@ -8,6 +8,7 @@ import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Node } from "../../node/Node.js"
 import type { Server } from "../../redis/commands/Command.js"
+import type { Connection } from "../../redis/server/Connection.js"
 import * as Leaderless from "../../redis/server/Leaderless.js"
 import * as ServerOptions from "../../redis/server/ServerOptions.js"
 import * as Serving from "../../redis/server/Serving.js"
@@ -22,6 +23,7 @@ import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
 import type { SimNetwork } from "../network/SimNetwork.js"
 import { ConnectionOracle } from "./ConnectionOracle.js"
+import * as LeaderlessOracle from "./LeaderlessOracle.js"
 import { LogView } from "./LogView.js"
 import type { Log } from "./LogView.js"
 import { RedisClient } from "./RedisClient.js"
@@ -60,6 +62,7 @@ const ENDPOINTS: Endpoints["Type"] = {
 interface Process {
   readonly listener: SimListener
   readonly server: Server
+  readonly watch: (connection: Connection, transcript: Transcript) => void
 }
 
 export class RedisClients {
@@ -97,7 +100,8 @@ export class RedisClients {
       const listener = new SimListener()
       const read = this.#watchReads(number, node)
       const write = this.#watchWrites(number, node)
-      const services = Context.make(Node, { ...node, read, write }).pipe(
+      const { status, watch } = LeaderlessOracle.make(this.#world, this.#hosts[number]!, node)
+      const services = Context.make(Node, { ...node, read, status, write }).pipe(
         Context.add(LocalStore, store),
         Context.add(Endpoints, ENDPOINTS),
         Context.add(EventLoop, SimEventLoop.make(this.#world, this.#hosts[number]!, this.#dice)),
@@ -106,7 +110,7 @@ export class RedisClients {
       const skipped = () => this.#note(number, { hasMetSnapshot: true })
       store.listeners.add({ published: () => {}, notified: () => {}, skipped })
       const server = yield* Effect.orDie(Effect.provide(Serving.make(OPTIONS), services))
-      this.#processes.set(number, { listener, server })
+      this.#processes.set(number, { listener, server, watch })
       yield* Effect.addFinalizer(() =>
         Effect.sync(() => this.#note(number, { stopMicros: this.#world.nowMicros }))
       )
@@ -166,7 +170,10 @@ export class RedisClients {
       const call = transcript.calls.findLast(({ request }) =>
         "tag" in request && request.tag === tag
       )
-      if (call?.request.kind !== "pop") this.#noteSubscriptions(number, tag)
+      if (call?.request.kind !== "pop") {
+        call!.isAccepted = true
+        this.#noteSubscriptions(number, tag)
+      }
       return node.write(command, ...rest)
     }
   }
@@ -187,11 +194,11 @@ export class RedisClients {
       const host = this.#hosts[this.#dice.below(this.#hosts.length)]!
       const served = host.status === "Running" ? this.#processes.get(host.number) : undefined
       if (served === undefined) this.#connectLater()
-      else this.#connect(host, served.listener)
+      else this.#connect(host, served)
     })
   }
 
-  #connect(host: Host, listener: SimListener): void {
+  #connect(host: Host, { listener, server, watch }: Process): void {
     const world = this.#world
     const name = `connection ${this.#all.length + 1} to ${host.id}`
     const client: RedisClient = new RedisClient({
@@ -215,7 +222,11 @@ export class RedisClients {
     })
     client.socket.remoteAddress = `client:${this.#all.push(client)}`
     this.#connected.set(client, host.number)
-    client.socket.client.connect(() => listener.accept(client.socket))
+    client.socket.client.connect(() => {
+      listener.accept(client.socket)
+      const newest = [...server.connections].at(-1) as Connection | undefined
+      if (newest?.client.address() === client.socket.remoteAddress) watch(newest, client.transcript)
+    })
     client.start()
   }
 }

@@ -22,6 +22,8 @@ export interface Call {
   answer?: Answer
   /** Whether the node has had no room for a read while the call was open. */
   hasMetFullQueue?: true
+  /** Whether the server has passed the write to its node. */
+  isAccepted?: true
   /** For a subscription: the tag of a write that reached its node after it. */
   precedes?: string
 }
@@ -38,4 +40,6 @@ export interface Transcript {
   stopMicros?: number
   /** Whether the node has caught up by a snapshot while the client was connected. */
   hasMetSnapshot: boolean
+  /** Whether the server has ended the connection because its node had no leader. */
+  isSentAway?: boolean
 }

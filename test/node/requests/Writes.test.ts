@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import type { WriteOutcome } from "../../../src/node/Node.js"
+import { Sender } from "../../../src/node/requests/Sender.js"
 import * as Writes from "../../../src/node/requests/Writes.js"
 import { PENDING_BYTES, PENDING_WRITES } from "../../../src/service/RequestRules.js"
 import * as Proposal from "../../../src/wire/Proposal.js"
@@ -36,6 +37,35 @@ describe("the writes of a node", () => {
     assert.isFalse(writes.hasUnsent)
     assert.strictEqual(writes.pending, 3)
   })
+
+  it.each([false, true])(
+    "are refused after 2 s without a leader if they are unsent and their client has left (bulk: %s)",
+    (isPatient) => {
+      const { take, writes } = make()
+      const [left, staying] = [0, 1].map(() => new Sender({ isConnection: true, isPatient }))
+      const answers: Array<string> = []
+      const add = (text: string, sender?: Sender) =>
+        writes.add(
+          bytes(text),
+          ({ _tag }) => answers.push(`${text} ${_tag}`),
+          900,
+          undefined,
+          sender
+        )
+      add("sent", left)
+      take()
+      add("kept", staying)
+      add("unsent", left)
+      left!.end()
+      writes.expire(1, false)
+      writes.expire(100, true)
+      writes.expire(200, false)
+      writes.expire(399, false)
+      assert.deepStrictEqual(answers, [])
+      writes.expire(400, false)
+      assert.deepStrictEqual([answers, take()], [["unsent Refused"], ["2:kept"]])
+    }
+  )
 
   it("are sent in batches of limited size, with at least one write each", () => {
     const { add, take } = make()

@@ -30,6 +30,19 @@ describe("CLUSTER", () => {
       expect(yield* ask("CLUSTER", "SLOTS")).toEqual([[0, 16_383, n3, n1]])
     }))
 
+  it.scopedLive("SLOTS lists all members at a node that is cut off, but not in an election", () =>
+    Effect.gen(function*() {
+      const { ask, node } = yield* cluster
+      const listed = (name: string, pattern: RegExp) =>
+        Effect.map(ask("CLUSTER", name), (reply) => JSON.stringify(reply).match(pattern))
+      node.leader = undefined
+      node.disconnected.add("n3")
+      expect(yield* listed("SLOTS", /10\.0\.0\.\d/g)).toEqual(["10.0.0.2"])
+      node.disconnected.add("n2")
+      expect(yield* listed("SLOTS", /10\.0\.0\.\d/g)).toEqual(["10.0.0.2", "10.0.0.3"])
+      expect(yield* listed("SHARDS", /online|fail/g)).toEqual(["online", "fail", "fail"])
+    }))
+
   it.scopedLive("SLOTS lists the node itself first while no address of a leader is known", () =>
     Effect.gen(function*() {
       const { ask, node, where: { port } } = yield* cluster

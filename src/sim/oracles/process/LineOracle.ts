@@ -1,10 +1,13 @@
 /**
  * Checks the pending writes of a node (node/requests/Writes.ts): its counters must equal the sums
  * over those writes, and no write of a Redis connection may pass that of a client that had left.
+ * A node that has had no leader for 2 s must not keep the unsent writes of such a client.
  */
 import type { Node } from "../../../node/Node.js"
 import type { Sender } from "../../../node/requests/Sender.js"
+import type { Waiting } from "../../../node/requests/WaitingWrites.js"
 import type { Writes } from "../../../node/requests/Writes.js"
+import { toTicks } from "../../../node/Ticker.js"
 import type { Machine } from "../../Application.js"
 import type { World } from "../../engine/World.js"
 import type { StepOracle, Stepped } from "./StepOracle.js"
@@ -13,6 +16,9 @@ interface Open {
   readonly sender: Sender
   isPassed: boolean
 }
+
+/** A node may put off its review of so many waiting writes. */
+const ORPHANS = { ticks: toTicks(2_000), manyWrites: 1_024 }
 
 const bytesOf = (all: ReadonlyArray<{ readonly bytes: number }>): number =>
   all.reduce((sum, { bytes }) => sum + bytes, 0)
@@ -24,6 +30,9 @@ export class LineOracle implements StepOracle {
   readonly #open = new Set<Open>()
   /** The senders that have had writes since the last check. */
   readonly #senders = new Set<Sender>()
+  #leaderlessSince = Infinity
+  /** The writes that the node had to refuse after its last tick. */
+  #due = new Set<Waiting>()
 
   constructor(world: World, { trials }: Machine) {
     this.#world = world
@@ -56,7 +65,24 @@ export class LineOracle implements StepOracle {
     this.#world.violate("pipeline-order", `${node.status().id} ${what}`)
   }
 
-  check({ before: { config }, event }: Stepped): void {
+  #checkOrphans(
+    { after: { config, leader, now }, before }: Stepped,
+    unsent: ReadonlyArray<Waiting>
+  ): void {
+    if (unsent.some((write) => this.#due.has(write))) {
+      this.#world.violate(
+        "left-client",
+        `${config.id} has no leader, but keeps the unsent write of a closed connection`
+      )
+    }
+    this.#leaderlessSince = leader === undefined ? Math.min(this.#leaderlessSince, now) : Infinity
+    const isDue = now > before.now && now - this.#leaderlessSince >= ORPHANS.ticks &&
+      unsent.length < ORPHANS.manyWrites
+    this.#due = new Set(isDue ? unsent.filter(({ sender }) => sender?.hasEnded) : [])
+  }
+
+  check(stepped: Stepped): void {
+    const { before: { config }, event } = stepped
     if (event._tag !== "Tick" || this.writes === undefined) return
     const expect = (name: string, counted: number, sum: number): void => {
       if (counted === sum) return
@@ -64,6 +90,7 @@ export class LineOracle implements StepOracle {
     }
     const { bytes, late, light, sent, sentBytes, waiting } = this.writes.inspect()
     const unsent = waiting.all()
+    this.#checkOrphans(stepped, unsent)
     const all = [...unsent, ...sent]
     const passing = all.filter(({ priority }) => priority === "Light")
     expect("waiting writes", waiting.size, unsent.length)
