@@ -134,8 +134,7 @@ export const table: Table<Checked> = {
     ifWrong: "default",
     flag: {
       section: "clients",
-      help: "no: refuse cluster commands, for clients that expect several shards, such as " +
-        "StackExchange.Redis"
+      help: "no: refuse cluster commands, for clients such as StackExchange.Redis"
     }
   },
   groupName: {
