@@ -41,7 +41,8 @@ export const tick = (step: Step, count: number): void => {
   if (next.now < promisedUntil) return void (next.electionDueAt = promisedUntil)
   if (next.now >= Durability.stalledAt(next)) {
     // Start no campaign while the disk is stalled: this node could not be elected, and would only
-    // raise the term.
+    // raise the term. It still forgets the silent leader, so that its clients go elsewhere.
+    StepDown.forgetLeader(step)
     StepDown.drawElectionTimeout(next)
   } else if (EffectiveConfiguration.mayStartElection(next)) {
     startPreVote(step)

@@ -168,7 +168,7 @@ describe("an election", () => {
   it("does not start while the node's own disk stalls", () => {
     const start = run(follower(), receive("n2", append(1, id(0, 0), [noop(1, 1)])))[0]
     const [state, nothing] = run(start, tick(TIMEOUT_TICKS))
-    equal([nothing, state.role], [[], "Follower"])
+    equal([nothing, state.role, state.leader], [[], "Follower", undefined])
     equal(run(state, persisted(1), tick(20))[0].role, "PreCandidate")
   })
 
