@@ -61,7 +61,17 @@ const connect = async (options = {}) => {
   const servers = serversOf(process.argv[2])
   const client = servers.length === 1
     ? createClient({ socket: servers[0], RESP: 3, ...options })
-    : createSentinel({ sentinelRootNodes: servers, name: "raftcache", RESP: 3, ...options })
+    : createSentinel({
+      sentinelRootNodes: servers,
+      name: "raftcache",
+      // A machine that loses power closes no connection.
+      sentinelClientOptions: {
+        pingInterval: 1_000,
+        socket: { socketTimeout: 5_000, connectTimeout: 2_000 }
+      },
+      RESP: 3,
+      ...options
+    })
   client.on("error", () => {})
   await client.connect()
   return client

@@ -5,8 +5,18 @@
  */
 import { Redis } from "ioredis"
 
-/** These requests were not executed: the client connects to the current leader and repeats them. */
-const isRefused = ({ message }) => /^(CLUSTERDOWN|TRYAGAIN|READONLY) /.test(message)
+// Only for ioredis 5, where the timeout of a closed connection would end the next connection.
+const reconnect = Redis.prototype.connect
+Redis.prototype.connect = function(callback) {
+  this.socketTimeoutTimer = clearTimeout(this.socketTimeoutTimer)
+  return reconnect.call(this, callback)
+}
+
+/**
+ * A former master of Redis has refused the write, so the client repeats it at the current master.
+ * Reconnecting after other errors would also repeat writes that a node may still execute.
+ */
+const isRefused = ({ message }) => message.startsWith("READONLY ")
 const RECONNECT_AND_SEND_AGAIN = 2
 
 /** The servers of "redis://127.0.0.1:6379,redis://127.0.0.1:6380". */
@@ -25,6 +35,10 @@ export const connect = (addresses, options = {}) => {
     : { sentinels: servers, name: "raftcache", sentinelRetryStrategy: () => 50 }
   const redis = new Redis({
     ...where,
+    // A machine that loses power closes no connection.
+    socketTimeout: 12_000,
+    connectTimeout: 2_000,
+    sentinelCommandTimeout: 2_000,
     reconnectOnError: (error) => isRefused(error) ? RECONNECT_AND_SEND_AGAIN : false,
     retryStrategy: () => 50,
     ...options
