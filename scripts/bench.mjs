@@ -11,6 +11,7 @@ const FILES = new Map([
   ["bulk", "bulk.mjs"],
   ["caching", "../libraries/caching.mjs"],
   ["catch-up", "catch-up.mjs"],
+  ["clients", "../libraries/recipes/bench.mjs"],
   ["commands", "commands.mjs"],
   ["compare", "compare.mjs"],
   ["connect", "connect.mjs"],

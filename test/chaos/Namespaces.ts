@@ -12,6 +12,7 @@ import type { Network } from "./Network.js"
 const PEER_PORT = 7_000
 const REDIS_PORT = 6_379
 
+const HUB = "10.77.255.254"
 const NOBODY = "02:00:00:00:00:01"
 
 /** Runs a tool. Throws with its output if it fails. */
@@ -49,7 +50,7 @@ export class Namespaces implements Network {
     ip("link", "set", "lo", "up")
     ip("link", "add", "hub", "type", "bridge")
     ip("link", "set", "hub", "up")
-    ip("addr", "add", "10.77.255.254/16", "dev", "hub")
+    ip("addr", "add", `${HUB}/16`, "dev", "hub")
   }
 
   options(node: number): Options {
@@ -68,17 +69,12 @@ export class Namespaces implements Network {
   close(): void {}
 
   cut(from: number, to: number): void {
-    const words = [
-      "replace",
-      this.#address(to),
-      "lladdr",
-      NOBODY,
-      "dev",
-      "eth0",
-      "nud",
-      "permanent"
-    ]
-    ip("-n", this.#name(from), "neigh", ...words)
+    this.#drop(from, this.#address(to))
+  }
+
+  /** Drops everything that the node sends to the processes outside the nodes' networks. */
+  cutFromClients(node: number): void {
+    this.#drop(node, HUB)
   }
 
   mend(from: number, to: number): void {
@@ -91,6 +87,11 @@ export class Namespaces implements Network {
 
   quicken(node: number): void {
     this.#shape(node, "del")
+  }
+
+  #drop(from: number, address: string): void {
+    const words = ["replace", address, "lladdr", NOBODY, "dev", "eth0", "nud", "permanent"]
+    ip("-n", this.#name(from), "neigh", ...words)
   }
 
   #name(node: number): string {

@@ -22,14 +22,13 @@
  * privileges are needed where unprivileged user namespaces are permitted.
  */
 import { build } from "esbuild"
-import { spawn, spawnSync } from "node:child_process"
+import { spawn } from "node:child_process"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { isPermitted, unshare } from "./Unshare.mjs"
 
 const root = join(import.meta.dirname, "../..")
-const NAMESPACES = ["--user", "--map-root-user", "--net", "--mount", "--pid", "--fork"]
-const unshare = [...NAMESPACES, "--kill-child", "--mount-proc"]
 
 const PROXIES = "--proxies"
 
@@ -40,9 +39,6 @@ const MODULES = {
   "--outages": ["Outages"],
   "--cut-holder": ["CutHolder"]
 }
-
-const isPermitted = () =>
-  spawnSync("unshare", [...unshare, "ip", "link", "add", "b0", "type", "bridge"]).status === 0
 
 /** Resolves to the exit code. */
 const run = (signalToEnd, program, words) =>

@@ -1,25 +1,17 @@
 /** Installs the libraries of Python for the tests of one file. */
-import { execFile } from "node:child_process"
 import { join } from "node:path"
-import { promisify } from "node:util"
 import { beforeAll } from "vitest"
 import { temporaryFolder } from "../process/Cluster.js"
 import { Program } from "../process/Program.js"
+import { install } from "./Venv.mjs"
 
 const INSTALL_MILLIS = 300_000
 
-/** A synchronous call would block the worker, and vitest fails after a minute of that. */
-const run = promisify(execFile)
-
 /** Returns a function that starts one of the installed programs in this folder. */
-export const installed = (file = "requirements.txt") => {
+export const installed = (file) => {
   let programs
   beforeAll(async () => {
-    const folder = temporaryFolder()
-    programs = join(folder, "bin")
-    await run("python3", ["-m", "venv", folder])
-    const requirements = join(import.meta.dirname, file)
-    await run(join(programs, "pip"), ["install", "--quiet", "--requirement", requirements])
+    programs = await install(temporaryFolder(), file)
   }, INSTALL_MILLIS)
   return (program, words, environment) =>
     new Program(words, {

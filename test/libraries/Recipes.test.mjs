@@ -1,0 +1,79 @@
+/**
+ * The manual's recipes for ioredis, node-redis, BullMQ and redis-py, with writers, subscribers and
+ * workers. Each run fails unless all of them work again, and a fault lasts until they do.
+ */
+import { afterAll, assert, beforeAll, describe, it } from "vitest"
+import { isPermitted } from "../chaos/Unshare.mjs"
+import { cleanUp, temporaryFolder } from "../process/Cluster.js"
+import { LIMIT_MILLIS, run } from "./recipes/Run.mjs"
+import { install } from "./Venv.mjs"
+
+const assertNone = (clients, isWrong) => assert.deepStrictEqual(clients.filter(isWrong), [])
+
+const hasLostOrRepeated = ({ lost, repeated }) => lost + repeated > 0
+
+const suite = describe.runIf(isPermitted() || process.env.CI)
+
+suite("clients with the manual's recipes", { timeout: LIMIT_MILLIS }, () => {
+  let programs
+  beforeAll(
+    async () => void (programs = await install(temporaryFolder(), "requirements-redis.txt")),
+    LIMIT_MILLIS
+  )
+  afterAll(cleanUp)
+
+  /** The default election timeout is too short for a machine that other tests keep busy. */
+  const through = (fault, options) =>
+    run({ fault, programs, flags: ["--election-timeout", "1s"], ...options })
+
+  it.each(["kill", "power loss", "freeze"])(
+    "lose no write in a %s of the leader",
+    async (fault) => {
+      assertNone(await through(fault), ({ lost }) => lost > 0)
+    }
+  )
+
+  it("repeat no write in a rolling restart, and keep no timer of a closed connection", async () => {
+    const clients = await through("rolling restart", { pauseMillis: 200 })
+    assertNone(clients, hasLostOrRepeated)
+    assertNone(clients, ({ errors }) => /Socket timeout/.test(errors))
+  })
+
+  it.each(["partition", "follower partition"])(
+    "leave their node in a %s, and repeat no write",
+    async (fault) => {
+      assertNone(await through(fault), hasLostOrRepeated)
+    }
+  )
+
+  it.each([5_000, 8_000, 11_000])(
+    "repeat no write if a partition heals after %i ms",
+    async (millis) => {
+      assertNone(await through("healed partition", { millis }), hasLostOrRepeated)
+    }
+  )
+
+  it("see no error while subscribers and workers are idle, or replies take 4 s", async () => {
+    const clients = await through("slow replies", {
+      millis: 4_000,
+      flags: ["--election-timeout", "6s"]
+    })
+    assertNone(clients, hasLostOrRepeated)
+    assertNone(clients, ({ errors }) => errors.length > 0)
+  })
+
+  it("get CLUSTERDOWN in Sentinel mode if a majority refuses connections", async () => {
+    const clients = await through("killed majority")
+    assertNone(clients, hasLostOrRepeated)
+    assertNone(clients, ({ refusal }) => refusal && !/CLUSTERDOWN/i.test(refusal))
+  })
+
+  it("bound their wait in Sentinel mode if a majority is silent", async () => {
+    const clients = await through("silent majority", { isBounded: true })
+    assertNone(clients, hasLostOrRepeated)
+    assertNone(
+      clients,
+      ({ refusal }) => refusal && !/Command timed out|No master found/.test(refusal)
+    )
+  })
+})

@@ -1,0 +1,25 @@
+import { execFile } from "node:child_process"
+import { join } from "node:path"
+import { promisify } from "node:util"
+import { unshare } from "../../chaos/Unshare.mjs"
+
+export const LIMIT_MILLIS = 300_000
+
+/**
+ * Runs scenario.mjs, and returns the result of each client. Rejects if a client does not work
+ * again, never settles a write, or ends its process.
+ *
+ * - `fault` is a key of `FAULTS`, and `millis` its duration, if it has one.
+ * - `flags` are for the nodes, and `programs` is the folder of a Python with redis-py.
+ * - `pauseMillis` is the time between two writes, and `isBounded` applies the manual's `within`.
+ */
+export const run = async (scenario) => {
+  const words = [
+    process.execPath,
+    join(import.meta.dirname, "scenario.mjs"),
+    JSON.stringify(scenario)
+  ]
+  const limit = { timeout: LIMIT_MILLIS, killSignal: "SIGKILL" }
+  const { stdout } = await promisify(execFile)("unshare", [...unshare, ...words], limit)
+  return JSON.parse(stdout)
+}

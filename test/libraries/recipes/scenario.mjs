@@ -1,0 +1,204 @@
+/**
+ * Takes the clients of all recipes through one fault of a new cluster, and prints the result of
+ * each client as JSON. Run.mjs starts this program in its own namespaces.
+ */
+import { Queue } from "bullmq"
+import { Redis } from "ioredis"
+import { join } from "node:path"
+import { setTimeout } from "node:timers/promises"
+import { importSources } from "../../bench/Sources.mjs"
+import { PYTHON } from "./Manual.mjs"
+import { HTTP_PORT, startService } from "./Service.mjs"
+
+if (process.pid !== 1) throw new Error("this program changes the network. Start it with Run.mjs")
+
+const { eventually, FaultyCluster, MAIN, Namespaces, Program } = await importSources(
+  "chaos",
+  ["FaultyCluster", "Namespaces", "../process/Eventually", "../process/Program"]
+)
+
+const PAUSE_MILLIS = 500
+const LIMIT_MILLIS = 60_000
+/** Longer than each timeout of the recipes, and than a node needs to close its connections. */
+const TIMEOUTS_MILLIS = 16_000
+/** With a delayed job, a worker blocks for 10 s at a time. The second of these replies is late. */
+const IDLE_MILLIS = 19_000
+
+const { fault, flags = [], millis, programs, ...options } = JSON.parse(process.argv[2])
+
+Namespaces.prepare()
+const network = new Namespaces(3)
+const cluster = new FaultyCluster(3, network, MAIN, "/run", [
+  "--http",
+  `0.0.0.0:${HTTP_PORT}`,
+  ...flags
+])
+await cluster.complete()
+const leader = await cluster.agreed()
+const victim = fault === "follower partition" ? cluster.others(leader)[0] : leader
+const others = cluster.others(victim)
+const nodes = [victim, ...others].map(({ address }) => address)
+const service = await startService(nodes)
+
+/** The events of each client, by its name. */
+const events = {}
+const errors = (line) => {
+  if (!line.startsWith(`{"name"`)) return console.error(line)
+  const event = JSON.parse(line)
+  events[event.name] ??= []
+  events[event.name].push(event)
+}
+const setup = JSON.stringify({
+  nodes,
+  service: service.address,
+  pauseMillis: PAUSE_MILLIS,
+  ...options
+})
+const processes = [
+  ...["ioredis", "node-redis", "BullMQ"].map((library) =>
+    new Program([setup, library], { script: join(import.meta.dirname, "clients.mjs"), errors })
+  ),
+  new Program([join(import.meta.dirname, "clients.py"), setup, PYTHON], {
+    command: join(programs, "python"),
+    errors
+  })
+]
+for (const { ended } of processes) void ended.then(() => process.exit(1))
+await Promise.all(processes.map((each) => each.said(/started/)))
+const names = Object.keys(events).sort()
+
+// Messages and jobs come from the healthy side of the cluster.
+const ignore = () => {}
+const redis = new Redis({ ...nodes[1], maxRetriesPerRequest: null }).on("error", ignore)
+const queueOf = (name) => new Queue(name, { connection: redis }).on("error", ignore)
+const queues = names.filter((name) => name.endsWith("worker")).map(queueOf)
+const feed = () =>
+  setInterval(() => {
+    redis.publish("news", Date.now()).catch(ignore)
+    for (const queue of queues) queue.add("job", Date.now()).catch(ignore)
+  }, PAUSE_MILLIS)
+const feeding = feed()
+
+const eventsOf = (name, kind) => events[name].filter((event) => event.kind === kind)
+const writers = names.filter((name) => eventsOf(name, "writer").length > 0)
+const firstSince = (time, name, kind) => eventsOf(name, kind).find(({ began }) => began > time)
+
+const untilEach = (clients, what, holds) => {
+  const missing = () => clients.filter((name) => !holds(name))
+  const details = () => missing().map((name) => `${name} does not ${what}`)
+  return eventually(async () => missing().length === 0 || undefined, details, LIMIT_MILLIS)
+}
+
+const allWork = (time = Date.now()) =>
+  untilEach(names, "work", (name) => firstSince(time, name, "ok"))
+
+/** A write that a client still holds could yet be repeated. */
+const allSettle = () => {
+  const last = new Map(writers.map((name) => [name, eventsOf(name, "ok").at(-1)]))
+  return untilEach(writers, "settle its writes", (name) => {
+    const { began, serial } = last.get(name)
+    return events[name].filter((event) => event.began <= began).length > serial
+  })
+}
+
+/** `change` is "cut" or "mend". */
+const links = (change, node) => {
+  for (const peer of cluster.others(node)) {
+    network[change](cluster.numberOf(node), cluster.numberOf(peer))
+    network[change](cluster.numberOf(peer), cluster.numberOf(node))
+  }
+}
+
+const powerOff = (node) => {
+  network.cutFromClients(cluster.numberOf(node))
+  links("cut", node)
+  return node.end("SIGKILL")
+}
+
+/** The error of a write that each Sentinel client began late in a quorum loss. */
+const refusals = {}
+
+const loseQuorum = async (end) => {
+  await Promise.all(others.map(end))
+  await setTimeout(TIMEOUTS_MILLIS)
+  const time = Date.now()
+  // When node-redis has lost its sentinel, it waits for a leader, even if its node keeps it.
+  const waits = (name) => name.includes("reversed") && !options.isBounded
+  const clients = writers.filter((name) => name.endsWith("Sentinel") && !waits(name))
+  await untilEach(
+    clients,
+    "get an error",
+    (name) => refusals[name] = firstSince(time, name, "failed")?.error
+  )
+}
+
+const FAULTS = {
+  kill: () => victim.end("SIGKILL"),
+  shutdown: () => victim.end("SIGTERM"),
+  "power loss": () => powerOff(victim),
+  freeze: () => victim.program.pause(),
+  partition: () => links("cut", victim),
+  "follower partition": () => links("cut", victim),
+  async "healed partition"() {
+    links("cut", victim)
+    await setTimeout(millis)
+    links("mend", victim)
+    await cluster.agreed()
+  },
+  async "rolling restart"() {
+    for (const node of [victim, ...others]) {
+      await node.end("SIGTERM")
+      if (node === victim) await Promise.all([allWork(), setTimeout(TIMEOUTS_MILLIS)])
+      await cluster.heal()
+    }
+  },
+  async "slow replies"() {
+    clearInterval(feeding)
+    for (const queue of queues) await queue.add("job", 0, { delay: 10 * LIMIT_MILLIS })
+    await setTimeout(IDLE_MILLIS)
+    for (const { program } of cluster.nodes) program.pause()
+    await setTimeout(millis)
+    for (const { program } of cluster.nodes) program.resume()
+    feed()
+  },
+  async "killed majority"() {
+    await loseQuorum((node) => node.end("SIGKILL"))
+    await cluster.heal()
+  },
+  async "silent majority"() {
+    await loseQuorum(({ program }) => program.pause())
+    for (const { program } of others) program.resume()
+  }
+}
+
+await allWork()
+// The start of the clients can cause an election on a busy machine.
+await eventually(async () =>
+  await cluster.agreed() === leader ||
+  void await redis.call("RAFT", "TRANSFER", leader.id).catch(ignore)
+)
+service.spread()
+const beganAt = Date.now()
+await FAULTS[fault]()
+const injectedAt = Date.now()
+await allWork()
+await allSettle()
+await allWork()
+
+const resultOf = async (name) => {
+  const acknowledged = eventsOf(name, "ok").flatMap(({ serial }) => serial?.toString() ?? [])
+  const stored = name.endsWith("producer")
+    ? (await queueOf(name).getWaiting()).map((job) => job.name)
+    : await redis.lrange(name, 0, -1)
+  const distinct = new Set(stored)
+  return {
+    name,
+    seconds: (firstSince(injectedAt, name, "ok").at - beganAt) / 1_000,
+    lost: acknowledged.filter((serial) => !distinct.has(serial)).length,
+    repeated: stored.length - distinct.size,
+    errors: [...new Set(events[name].flatMap(({ at, error }) => at > beganAt && error || []))],
+    refusal: refusals[name]
+  }
+}
+
+process.stdout.write(JSON.stringify(await Promise.all(names.map(resultOf))), () => process.exit(0))
