@@ -12,9 +12,9 @@ const assertNone = (clients, isWrong) => assert.deepStrictEqual(clients.filter(i
 
 const hasLostOrRepeated = ({ lost, repeated }) => lost + repeated > 0
 
-const suite = describe.runIf(isPermitted() || process.env.CI)
+const canRun = isPermitted() || process.env.CI
 
-suite("clients with the manual's recipes", { timeout: LIMIT_MILLIS }, () => {
+describe.runIf(canRun)("clients with the manual's recipes", { timeout: LIMIT_MILLIS }, () => {
   let programs
   beforeAll(
     async () => void (programs = await install(temporaryFolder(), "requirements-redis.txt")),
@@ -34,7 +34,7 @@ suite("clients with the manual's recipes", { timeout: LIMIT_MILLIS }, () => {
   )
 
   it("repeat no write in a rolling restart, and keep no timer of a closed connection", async () => {
-    const clients = await through("rolling restart", { pauseMillis: 200 })
+    const clients = await through("rolling restart")
     assertNone(clients, hasLostOrRepeated)
     assertNone(clients, ({ errors }) => /Socket timeout/.test(errors))
   })

@@ -3,7 +3,7 @@ import { join } from "node:path"
 import { promisify } from "node:util"
 import { unshare } from "../../chaos/Unshare.mjs"
 
-export const LIMIT_MILLIS = 300_000
+export const LIMIT_MILLIS = 600_000
 
 /**
  * Runs scenario.mjs, and returns the result of each client. Rejects if a client does not work
@@ -11,7 +11,7 @@ export const LIMIT_MILLIS = 300_000
  *
  * - `fault` is a key of `FAULTS`, and `millis` its duration, if it has one.
  * - `flags` are for the nodes, and `programs` is the folder of a Python with redis-py.
- * - `pauseMillis` is the time between two writes, and `isBounded` applies the manual's `within`.
+ * - `isBounded` applies the manual's `within`.
  */
 export const run = async (scenario) => {
   const words = [

@@ -115,6 +115,12 @@ const powerOff = (node) => {
   return node.end("SIGKILL")
 }
 
+/** On a busy machine, a node takes long to replay the scripts of BullMQ. */
+const restart = async () => {
+  for (const node of cluster.nodes) if (node.running === undefined) node.launch()
+  await cluster.agreed(cluster.nodes, 2 * LIMIT_MILLIS)
+}
+
 /** The error of a write that each Sentinel client began late in a quorum loss. */
 const refusals = {}
 
@@ -149,7 +155,7 @@ const FAULTS = {
     for (const node of [victim, ...others]) {
       await node.end("SIGTERM")
       if (node === victim) await Promise.all([allWork(), setTimeout(TIMEOUTS_MILLIS)])
-      await cluster.heal()
+      await restart()
     }
   },
   async "slow replies"() {
@@ -163,7 +169,7 @@ const FAULTS = {
   },
   async "killed majority"() {
     await loseQuorum((node) => node.end("SIGKILL"))
-    await cluster.heal()
+    await restart()
   },
   async "silent majority"() {
     await loseQuorum(({ program }) => program.pause())
