@@ -1,5 +1,5 @@
 /** Real nodes that lose their leader, because their peers fall silent or are stopped. */
-import { afterEach, expect, it, onTestFinished } from "vitest"
+import { afterEach, assert, expect, it, onTestFinished } from "vitest"
 import { connect, open } from "../../src/promise/index.js"
 import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
@@ -52,7 +52,7 @@ it.each(["source", "destination"])("an import survives a lost quorum of its %s",
   for (const { program } of peers) program.resume()
   await troubled.agreed()
   await (await from.connect()).send("SET", "after", "1")
-  expect((await importer.signal("SIGINT")).code, importer.output).toBe(0)
+  assert.strictEqual((await importer.signal("SIGINT")).code, 0, importer.output)
   expect(await to.ask((client) => client.send("MGET", "before", "after"))).toEqual(["1", "1"])
 })
 
