@@ -2,7 +2,7 @@
 import type { Mutant } from "./Mutant.js"
 
 const inCore = (name: string) => ({ file: "raft/replication/Congestion.test.ts", name })
-const inCluster = (name: string) => ({ file: "node/Congestion.medium.test.ts", name })
+const inCluster = (name: string) => ({ file: "node/Congestion.slow.test.ts", name })
 
 export const mutants: ReadonlyArray<Mutant> = [
   {
