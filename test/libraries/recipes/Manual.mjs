@@ -33,6 +33,12 @@ export const bullMq = (Redis, nodes) =>
     nodes
   })
 
+export const bull = (Redis, connection) =>
+  evaluate(`${codeOf("queues.md", /^const createClient.*?(?=```)/ms)}return { createClient }`, {
+    Redis,
+    connection
+  })
+
 export const workerOptions = (connection) =>
   evaluate(`return ${codeOf("queues.md", /(?<=^new Worker.*)\{.*\}/m)}`, { connection })
 

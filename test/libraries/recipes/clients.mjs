@@ -60,6 +60,16 @@ const ioredisSubscriber = async (name, redis) => {
   if (!redis.isCluster) Manual.ping(redis)
 }
 
+/** A global event needs all three connections of a queue. */
+const bullEvents = (options) => {
+  const [name, Bull] = ["Bull, events", require("bull")]
+  report(name, "receiver")
+  const queue = new Bull(name, options).on("error", emitted(name))
+  void queue.process(async ({ data }) => data.time)
+  queue.on("global:completed", (_, time) => received(name)(time))
+  setInterval(() => queue.add({ time: Date.now() }).catch(emitted(name)), 2 * pauseMillis)
+}
+
 const LIBRARIES = {
   async ioredis() {
     for (const [version, { Redis }] of [[5, require("ioredis")], [6, requireAtRoot("ioredis-6")]]) {
@@ -108,6 +118,7 @@ const LIBRARIES = {
       )
         .on("error", emitted(worker))
     }
+    bullEvents(Manual.bull(require("ioredis").Redis, options))
   }
 }
 
