@@ -27,6 +27,12 @@ const after = (first: string, lines: ReadonlyArray<string>): Conversations.Conve
   turns: [first, ...lines].map((line, at) => ({ client: at === 0 ? 1 : 0, words: words(line) }))
 })
 
+/**
+ * TTLs, idle times and frequencies change when a second or a minute ends, which can happen during
+ * the conversation with only one of the servers. A real difference shows in every attempt.
+ */
+const BY_THE_CLOCK = { retry: 5 }
+
 describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () => {
   const scope = Effect.runSync(Scope.make())
   let pair: RedisPair.RedisPair
@@ -52,7 +58,7 @@ describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () 
 
   const SMALL = ["set a 1", "hset h f 1", "config set maxmemory 1"]
 
-  it("rejects and executes the same commands, with the same replies", () =>
+  it("rejects and executes the same commands, with the same replies", BY_THE_CLOCK, () =>
     same(inTurn([
       ...SMALL,
       ...lines("get a; set a 2; set b 1; incr a; append a x; setrange a 1 x"),
@@ -101,7 +107,7 @@ describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () 
       ]
     }))
 
-  it("reports the frequency or the idle time of keys, depending on the policy", async () => {
+  it("reports the frequency or the idle time of keys, by the policy", BY_THE_CLOCK, async () => {
     await settle("config set maxmemory-policy allkeys-lfu")
     await same(after("set a x", [
       ...lines("object freq a; get a; object freq a; get a; type a; exists a; ttl a"),
