@@ -6,10 +6,12 @@
  * - `*.slow.test.ts` runs at night, with the tests of the examples: `npm run test:slow`.
  *
  * The project `client` runs tests of the embedded API again, through `connect`
- * (test/entrances/Connected.ts). Those of `test/libraries` need packages of their own, which their
- * commands install.
+ * (test/entrances/Connected.ts). The project `restored` runs them, and those of the adapters, with
+ * the log indexes of a restored cluster. Those of `test/libraries` need packages of their own,
+ * which their commands install.
  */
 import { availableParallelism } from "node:os"
+import { fileURLToPath } from "node:url"
 import { defineConfig } from "vitest/config"
 import { pageBundle } from "./scripts/page.mjs"
 
@@ -22,6 +24,7 @@ const CLIENT_TESTS = [
   "test/effect4/Calls.medium.test.ts",
   "test/promise/Lifetimes.slow.test.ts"
 ]
+const RESTORED_TESTS = [...CLIENT_TESTS, "test/adapters/{KeyvCost,Marks,Pages,Session}.test.ts"]
 const OTHERS_FILES = "**/node_modules/**"
 const EXAMPLE_TESTS = "docs/examples/**/*.test.mjs"
 
@@ -35,6 +38,15 @@ const WORKERS = Math.min(availableParallelism() + 1, WORKERS_LIMIT)
 const page = {
   name: "page",
   load: (id: string) => id.endsWith("/src/sim/report/PageBundle.ts") ? pageBundle() : undefined
+}
+
+const restoredStorage = {
+  name: "restored",
+  enforce: "pre" as const,
+  resolveId: (id: string, importer = "") =>
+    id.endsWith("/EphemeralStorage.js") && importer.endsWith("/MemoryNode.ts")
+      ? fileURLToPath(new URL("test/entrances/RestoredStorage.ts", import.meta.url))
+      : undefined
 }
 
 export const quick = {
@@ -67,6 +79,16 @@ const longer = (name: string, include: Array<string>) => ({
   }
 })
 
+const connected = (name: string, include: Array<string>, groupOrder: number) => ({
+  name,
+  include,
+  provide: { connects: true },
+  setupFiles: ["test/setup.ts"],
+  sequence: { groupOrder },
+  testTimeout: 60_000,
+  hookTimeout: 60_000
+})
+
 const withLibraries = (name: string, files: string, exclude: Array<string> = []) => ({
   test: {
     name,
@@ -92,18 +114,8 @@ export default defineConfig({
       quick,
       longer("medium", [MEDIUM_TESTS]),
       longer("slow", [SLOW_TESTS, EXAMPLE_TESTS]),
-      {
-        plugins: [page],
-        test: {
-          name: "client",
-          include: CLIENT_TESTS,
-          provide: { connects: true },
-          setupFiles: ["test/setup.ts"],
-          sequence: { groupOrder: 1 },
-          testTimeout: 60_000,
-          hookTimeout: 60_000
-        }
-      },
+      { plugins: [page], test: connected("client", CLIENT_TESTS, 1) },
+      { plugins: [page, restoredStorage], test: connected("restored", RESTORED_TESTS, 4) },
       withLibraries("libraries", LIBRARY_TESTS, [ENVOY_TESTS]),
       withLibraries("envoy", ENVOY_TESTS)
     ]

@@ -18,13 +18,13 @@ import * as Requests from "./Requests.js"
 
 export type { Change, ChangesOptions, Position }
 
-const POSITION = /^([0-9a-f]{0,32})\/(\d{1,15})$/
+const POSITION = /^([0-9a-f]{0,32})\/(\d+)$/
 
 const format = ({ history, index }: ChangeReader.Position): Position => `${history}/${index}`
 
 const parse = (position: string): Effect.Effect<Start, Invalid> => {
   const [, history, index] = POSITION.exec(position) ?? []
-  return history === undefined
+  return history === undefined || !Number.isSafeInteger(Number(index))
     ? new Invalid({
       message: "the option `after` is neither 0 nor the position of a Synced element"
     })

@@ -1,4 +1,5 @@
 import { it } from "@effect/vitest"
+import { expect } from "vitest"
 import { connect, openMemory } from "../../src/promise/index.js"
 import * as Calls from "./Calls.js"
 import { connects, serve } from "./Connected.js"
@@ -13,6 +14,11 @@ const collect = async (values: AsyncIterable<unknown>): Promise<Array<unknown>> 
 
 const isIterable = (result: unknown): result is AsyncIterable<unknown> =>
   typeof result === "object" && result !== null && Symbol.asyncIterator in result
+
+it("revisions have 16 digits in the project `restored`, and only there", async ({ task }) => {
+  await using cache = await openMemory()
+  expect(await cache.set("a", "1") > 1e15).toBe(task.file.projectName === "restored")
+})
 
 it("the entrance with promises returns what all entrances return", async () => {
   let time = Calls.START

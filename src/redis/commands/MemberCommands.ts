@@ -91,7 +91,7 @@ const readExpected = (words: Words | undefined): number | undefined | string => 
   if (words === undefined) return undefined
   if (words.length !== 1) return SYNTAX_ERROR
   const text = textOf(words[0]!)
-  return /^\d{1,15}$/.test(text) ? Number(text) : NOT_AN_INTEGER
+  return /^\d+$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : NOT_AN_INTEGER
 }
 
 const change = (

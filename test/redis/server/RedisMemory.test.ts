@@ -58,21 +58,25 @@ describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () 
 
   const SMALL = ["set a 1", "hset h f 1", "config set maxmemory 1"]
 
-  it("rejects and executes the same commands, with the same replies", BY_THE_CLOCK, () =>
-    same(inTurn([
-      ...SMALL,
-      ...lines("get a; set a 2; set b 1; incr a; append a x; setrange a 1 x"),
-      ...lines("setbit a 1 1"),
-      ...lines("getset a x; setnx a x; setnx b x; mset a 1 b 1; msetnx c 1 d 1"),
-      ...lines("setex a 9 x"),
-      ...lines("hset h f 2; hsetnx h g 1; hincrby h f 1; hincrbyfloat h f 1; hmset h f 1"),
-      ...lines("expire a 100; ttl a; persist a; rename a b; renamenx b a; copy a c"),
-      ...lines("touch a"),
-      ...lines("incrbyfloat a 1; decr a; hget h f; hdel h g; type a; exists a"),
-      ...lines("getex a ex 9"),
-      ...lines("set a; hset; nope; get h; incr h; object freq a; config get maxmemory"),
-      ...lines("hdel h f; set b 1; getdel a; flushall; get b")
-    ])))
+  it(
+    "rejects and executes the same commands, with the same replies",
+    BY_THE_CLOCK,
+    () =>
+      same(inTurn([
+        ...SMALL,
+        ...lines("get a; set a 2; set b 1; incr a; append a x; setrange a 1 x"),
+        ...lines("setbit a 1 1"),
+        ...lines("getset a x; setnx a x; setnx b x; mset a 1 b 1; msetnx c 1 d 1"),
+        ...lines("setex a 9 x"),
+        ...lines("hset h f 2; hsetnx h g 1; hincrby h f 1; hincrbyfloat h f 1; hmset h f 1"),
+        ...lines("expire a 100; ttl a; persist a; rename a b; renamenx b a; copy a c"),
+        ...lines("touch a"),
+        ...lines("incrbyfloat a 1; decr a; hget h f; hdel h g; type a; exists a"),
+        ...lines("getex a ex 9"),
+        ...lines("set a; hset; nope; get h; incr h; object freq a; config get maxmemory"),
+        ...lines("hdel h f; set b 1; getdel a; flushall; get b")
+      ]))
+  )
 
   it("rejects every command after MULTI, and aborts the transaction", () =>
     same({
