@@ -11,7 +11,7 @@ import * as MemoryPolicy from "../kv/store/MemoryPolicy.js"
 import type { ReadMode } from "../node/Node.js"
 import type * as NodeProgram from "../node/NodeProgram.js"
 import * as Timeouts from "../node/Timeouts.js"
-import * as EffectiveConfiguration from "../raft/membership/EffectiveConfiguration.js"
+import type { Configuration } from "../raft/Configuration.js"
 import * as Members from "../service/Members.js"
 import type { Recovered } from "../service/Storage.js"
 import * as Endpoints from "./Endpoints.js"
@@ -239,12 +239,7 @@ export const warnOfOpenPort = ({ bind, options }: Valid): Effect.Effect<void> =>
  * Warns if the log has the mode `everysec` and this node does not ask for it. The mode outlasts the
  * option that has set it, which may have been a mistake.
  */
-export const warnOfSync = (
-  { sync }: Valid,
-  { bootstrap, entries, snapshot }: Recovered
-): Effect.Effect<void> => {
-  const first = snapshot?.configuration ?? bootstrap
-  const { configuration } = EffectiveConfiguration.recovered(first, entries)
+export const warnOfSync = ({ sync }: Valid, configuration: Configuration): Effect.Effect<void> => {
   if (sync !== undefined || configuration.sync === undefined) return Effect.void
   return Effect.logWarning(
     "the cluster fsyncs its logs only once a second, because a leader was started with --sync " +

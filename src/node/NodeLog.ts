@@ -89,8 +89,8 @@ export class NodeLog {
         return [[
           LogLevel.Error,
           `${event.peer} has acknowledged the entries up to ${event.acknowledged}, but no longer ` +
-          "has all of them: its data folder went back in time, and is refused from now on. Stop " +
-          `that node, and replace it: ${JoinCommand.replace(event.peer)}`
+          "has all of them: its data folder went back in time, and is refused from now on. " +
+          JoinCommand.replaceUnlessCopied(event.peer)
         ]]
       case "LongTrial":
         return [[LogLevel.Warning, `requests wait, because ${event.description}`]]

@@ -39,6 +39,12 @@ export const relate = (self: Lineage, to: Lineage): Relation => {
   return self.start > to.start ? "Later" : "Earlier"
 }
 
+/** Whether it is certain that neither folder is a copy of the other: they began separately. */
+export const isUnrelated = (self: Lineage, to: Lineage): boolean => {
+  const [own, other] = [processAt(self, 1), processAt(to, 1)]
+  return own !== undefined && other !== undefined && own !== other
+}
+
 const processAt = (self: Lineage, start: number): string | undefined =>
   self.processes.at(start - self.start - 1)
 

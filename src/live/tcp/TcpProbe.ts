@@ -1,11 +1,13 @@
 /**
- * Checks whether a member of this cluster answers at an address: it opens a connection, and closes
- * it after the handshake. It needs no secret: a node that requires one refuses the hello in the
- * clear, and a refusal is an answer.
+ * Checks whether a member of this cluster answers at an address: it sends a hello, and closes the
+ * connection after the first answer. It sends no lineage, so that the member does not take the
+ * probe for a process.
  */
-import { Effect, Either } from "effect"
+import { Effect } from "effect"
 import * as Members from "../../service/Members.js"
+import type { Recovered } from "../../service/Storage.js"
 import * as Handshake from "../../wire/Handshake.js"
+import * as Lineage from "../../wire/Lineage.js"
 import * as Transport from "../Transport.js"
 import * as HostName from "./HostName.js"
 import * as TcpConnection from "./TcpConnection.js"
@@ -13,46 +15,68 @@ import * as TcpLink from "./TcpLink.js"
 
 /**
  * Connects to `peer` at `address`. Returns undefined if `peer` answers, and otherwise an error
- * message. `self` is the identity that is sent in the handshake.
+ * message. `self` is the identity that is sent in the handshake. It needs no secret: a node that
+ * requires one refuses the hello in the clear.
  */
 export const probe = (
   self: Handshake.Identity,
   peer: string,
   address: string
-): Effect.Effect<string | undefined> => {
-  const parsed = Members.parseAddress(address)
-  if (Either.isLeft(parsed)) return Effect.succeed(parsed.left)
-  return Effect.matchEffect(HostName.lookUp(parsed.right.host), {
-    onFailure: Effect.succeed,
-    onSuccess: (found) => greet(self, peer, parsed.right, found)
-  })
-}
+): Effect.Effect<string | undefined> =>
+  Effect.merge(Effect.map(greet(self, peer, address), (answer) =>
+    // Count a refusal as an answer: the peer is running, and may be a member that accepts other
+    // nodes.
+    "reason" in answer && answer.reason !== "RefusedByPeer" ? answer.message : undefined))
 
+/**
+ * Whether this node's member already runs at `address`, on another copy of this node's folder. A
+ * refusal does not count, because it can come from another member or cluster. The check takes one
+ * dial timeout at most, including the DNS lookup.
+ */
+export const findsTwin = (
+  { identity, lineage }: Pick<Recovered, "identity" | "lineage">,
+  address: string,
+  tls?: Transport.ConnectTls
+): Effect.Effect<boolean> =>
+  // A node refuses a hello with its own id. No member can have an id with a space.
+  greet({ ...identity, nodeId: "a probe" }, identity.nodeId, address, tls).pipe(
+    Effect.map((answer) =>
+      "processes" in answer
+        ? !Lineage.isUnrelated(lineage, answer)
+        : answer._tag === "Accepted" && answer.incarnation === identity.incarnation
+    ),
+    Effect.interruptible,
+    Effect.timeout(TcpLink.DIAL_LIMIT_MILLIS),
+    Effect.orElseSucceed(() => false)
+  )
+
+type Answer = Handshake.Accepted | Handshake.Refused | Lineage.Lineage
+
+/** Fails with an error message if there is no answer. */
 const greet = (
   self: Handshake.Identity,
   peer: string,
-  address: Transport.Address,
-  found: HostName.Found
-): Effect.Effect<string | undefined> =>
-  Effect.async((resume) => {
-    const socket = Transport.connect(address, found)
+  address: string,
+  tls?: Transport.ConnectTls
+): Effect.Effect<Answer, string> =>
+  Effect.gen(function*() {
+    const parsed = yield* Members.parseAddress(address)
+    const found = yield* HostName.lookUp(parsed.host)
     const timeLimits = {
       handshakeMillis: TcpLink.DIAL_LIMIT_MILLIS,
       pingMillis: TcpConnection.PING_MILLIS
     }
-    const connection = TcpConnection.open(socket, timeLimits, {
-      payload: (payload) => {
-        const answer = Handshake.examineAnswer(payload, peer, { self })
-        // Count a refusal as an answer: the peer is running, and may be a member that accepts other
-        // nodes. Do not answer a lineage, so that the peer does not take the probe for a process.
-        const isRunning = answer._tag === "Accepted" || answer.reason === "RefusedByPeer" ||
-          Handshake.decodeLineage(payload) !== undefined
-        resume(Effect.succeed(isRunning ? undefined : answer.message))
-        connection.close("Stopped", "the probe is complete")
-      },
-      drained: () => {},
-      closed: ({ message }) => resume(Effect.succeed(message))
+    return yield* Effect.async<Answer, string>((resume) => {
+      const connection = TcpConnection.open(Transport.connect(parsed, found, tls), timeLimits, {
+        payload: (payload) => {
+          const lineage = Handshake.decodeLineage(payload)
+          resume(Effect.succeed(lineage ?? Handshake.examineAnswer(payload, peer, { self })))
+          connection.close("Stopped", "the probe is complete")
+        },
+        drained: () => {},
+        closed: ({ message }) => resume(Effect.fail(message))
+      })
+      connection.write(Handshake.hello(self, peer))
+      return Effect.sync(() => connection.close("Stopped", "the probe was interrupted"))
     })
-    connection.write(Handshake.hello(self, peer))
-    return Effect.sync(() => connection.close("Stopped", "the probe was interrupted"))
   })

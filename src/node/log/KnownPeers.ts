@@ -226,13 +226,12 @@ const oldCopy = (peer: string, self: string): Admission =>
   refused(
     "WentBack",
     `the data folder of ${peer} went back in time: ${self} knows a later state of it. An old ` +
-      "copy of a folder lacks votes and acknowledged writes, and must not be used. Stop that " +
-      `node, and replace it: ${JoinCommand.replace(peer)}`
+      `copy lacks votes and acknowledged writes. ${JoinCommand.replaceUnlessCopied(peer)}`
   )
 
 const earlierProcess = (peer: string, self: string): Admission =>
   refused(
     "Replaced",
-    `${self} has already been connected to a newer instance of ${peer}. If ${peer} was restored ` +
-      `from a VM snapshot, stop it, and replace the node: ${JoinCommand.replace(peer)}`
+    `${self} has already been connected to a newer instance of ${peer}, as happens if a VM ` +
+      `snapshot is restored. ${JoinCommand.replaceUnlessCopied(peer)}`
   )

@@ -4,6 +4,7 @@ import { Effect, Fiber, Option, Queue, TestClock } from "effect"
 import Dns from "node:dns"
 import { vi } from "vitest"
 import * as HostName from "../../../src/live/tcp/HostName.js"
+import * as TcpLink from "../../../src/live/tcp/TcpLink.js"
 import * as TcpListener from "../../../src/live/tcp/TcpListener.js"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
 import * as TcpProbe from "../../../src/live/tcp/TcpProbe.js"
@@ -103,6 +104,15 @@ describe("a node whose resolver is slow", () => {
       question.answer(RawPeer.host)
       const connection = yield* whileTimePasses(RawPeer.accept(n2, "n2", "n1"))
       assert.deepStrictEqual(yield* Queue.take(connection.payloads), Uint8Array.of(1))
+    }))
+
+  it.scoped("looks for a twin for one dial timeout, even if the resolver is silent", () =>
+    Effect.gen(function*() {
+      const questions = yield* resolver
+      const finding = yield* Effect.fork(TcpProbe.findsTwin(RawPeer.options("n1"), "old.test:1"))
+      yield* Queue.take(questions)
+      yield* TestClock.adjust(TcpLink.DIAL_LIMIT_MILLIS)
+      assert.isFalse(yield* Fiber.join(finding))
     }))
 
   it.scoped("probes a member with a single look-up", () =>
