@@ -10,14 +10,13 @@ import { VERSION } from "../Version.js"
 import * as CheckMetrics from "./CheckMetrics.js"
 import { counter, decimals, gauge, group, histogram, text } from "./Metric.js"
 import type { Row, Table } from "./Metric.js"
+import * as SettingMetrics from "./SettingMetrics.js"
 import type { System } from "./System.js"
 
 /** What the node was started with. A simulated or mocked node has none of it. */
-export interface Setup {
+export interface Setup extends SettingMetrics.Settings {
   /** The absolute path of the data folder. */
   readonly folder?: string | undefined
-  readonly electionTimeoutMillis?: number
-  readonly heartbeatMillis?: number
 }
 
 export interface Source extends Setup {
@@ -129,6 +128,13 @@ const memory: Rows = [
     "out_of_memory",
     "1 if the memory is so full that writes get `-OOM`, or was in the last 10 s, else 0.",
     ({ meters, store }) => Number(store.isFull || meters.wasFullLately)
+  ),
+  gauge(
+    "",
+    "can_evict",
+    "1 if the eviction policy is `allkeys-`, or is `volatile-` and a key has a TTL, else 0.",
+    ({ store, store: { memory: { policy } } }) =>
+      Number(policy.startsWith("volatile-") ? store.total("ttlCount") > 0 : policy !== "noeviction")
   ),
   text(
     "maxmemory_policy",
@@ -322,8 +328,7 @@ const raft: Rows = [
     "Time from the arrival of a write until it is applied here. One write at a time is timed.",
     ({ meters }) => meters.commits
   ),
-  text("election_timeout_ms", "`--election-timeout`.", (setup) => setup.electionTimeoutMillis),
-  text("heartbeat_ms", "`--heartbeat`.", (setup) => setup.heartbeatMillis),
+  ...SettingMetrics.rows,
   text("log_sync", "`always` or `everysec`.", ({ status }) => status.sync ?? "always"),
   gauge(
     "may_lack_entries",

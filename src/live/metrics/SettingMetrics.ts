@@ -1,0 +1,33 @@
+/** Settings that all members should share. `raftcache doctor` compares them. */
+import type { Store } from "../../kv/store/Store.js"
+import type { Status } from "../../node/Node.js"
+import type { SyncMode } from "../../raft/Configuration.js"
+import { text } from "./Metric.js"
+import type { Row } from "./Metric.js"
+
+export interface Settings {
+  readonly electionTimeoutMillis?: number
+  readonly heartbeatMillis?: number
+  readonly sync?: SyncMode | undefined
+}
+
+export const rows: ReadonlyArray<Row<Settings & { status: Status; store: Store }>> = [
+  text("election_timeout_ms", "`--election-timeout`.", (setup) => setup.electionTimeoutMillis),
+  text("heartbeat_ms", "`--heartbeat`.", (setup) => setup.heartbeatMillis),
+  text(
+    "script_time_limit_ms",
+    "`--script-time-limit`.",
+    ({ store }) => store.trials.timeLimitMillis
+  ),
+  text("maxmemory_samples", "`maxmemory-samples`.", ({ store }) => store.memory.samples),
+  text(
+    "compare_replicas",
+    "`--compare-replicas`.",
+    ({ status }) => status.comparing?.isOn === true ? "yes" : "no"
+  ),
+  text(
+    "log_sync_as_leader",
+    "`--sync`, or else `log_sync`.",
+    ({ status, sync }) => sync ?? status.sync ?? "always"
+  )
+]
