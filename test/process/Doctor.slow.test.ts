@@ -1,6 +1,6 @@
 /** `raftcache doctor` against real clusters. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { existsSync, readFileSync, writeFileSync } from "node:fs"
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
 import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
@@ -60,6 +60,57 @@ describe("raftcache doctor", () => {
       state: "down"
     })
     assert.strictEqual(json.code, 1)
+  })
+
+  it("does not call the last node with the data down", async () => {
+    const cluster = await Cluster.start()
+    const [n1, n2, survivor] = cluster.nodes as [Node, Node, Node]
+    // The survivor must have met both folders.
+    for (const { id } of [n1, n2]) {
+      await eventually(async () =>
+        readFileSync(join(survivor.folder, "peers"), "utf8").includes(`"id":"${id}"`) || undefined
+      )
+    }
+    await cluster.stop("SIGKILL")
+    for (const { folder } of [n1, n2]) rmSync(folder, { recursive: true })
+    await cluster.complete()
+    await cluster.agreed([n1, n2])
+    const at = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`).join()
+    const program = new Program(["doctor", "--at", at])
+    assert.strictEqual((await program.ended).code, 1)
+    assert.match(program.standardOutput, /^n[12] is the leader, but n3 runs .* only copy/)
+    assert.notMatch(program.standardOutput, /\bdown\b/)
+  })
+
+  it("reports each setting that would change with the leader, but no feature level", async () => {
+    const cluster = await Cluster.make({ parents: roomy() })
+    const [n1, n2, n3] = cluster.nodes as [Node, Node, Node]
+    const settings = {
+      SYNC: "everysec",
+      MAX_MEMORY: "10mb",
+      MAX_MEMORY_POLICY: "allkeys-lru",
+      SCRIPT_TIME_LIMIT: "5s",
+      COMPARE_REPLICAS: "no",
+      FEATURE_LEVEL: "10"
+    }
+    const variables = Object.entries(settings).map(([name, value]) => [`RAFTCACHE_${name}`, value])
+    await n1.start({ environment: { RAFTCACHE_SYNC: "always" } })
+    await Promise.all([n2.start(), n3.start({ environment: Object.fromEntries(variables) })])
+    await eventually(() =>
+      n3.ask((client) => client.send("CONFIG", "SET", "maxmemory-samples", "9"))
+    )
+    await says(n1, /is the leader, but --sync differs: n1 has always, .* n3 has everysec/)
+    assert.deepStrictEqual(
+      (await doctor(n1.redisPort)).text.match(/\S+(?= differs.*same value)/g),
+      [
+        "--sync",
+        "--max-memory",
+        "--max-memory-policy",
+        "maxmemory-samples",
+        "--script-time-limit",
+        "--compare-replicas"
+      ]
+    )
   })
 
   it("reports addresses in --at that belong to different clusters", async () => {

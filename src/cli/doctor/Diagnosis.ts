@@ -2,6 +2,7 @@
 import { Record } from "effect"
 import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
 import type { Status } from "../../node/Node.js"
+import { formatAddress } from "../../service/Members.js"
 import type { Listed, Member, Report } from "./Examination.js"
 import * as MetricChecks from "./MetricChecks.js"
 
@@ -56,6 +57,21 @@ interface Cluster {
 
 /** Keys expire early or late by the difference between the clocks of two nodes. */
 export const CLOCK_DIFFERENCE_MILLIS = 1_000
+
+/** Machines of one type have slightly different amounts of memory. */
+const MEMORY_DIFFERENCE_SHARE = 0.1
+
+/** The settings that would change with the leader, each with its field of `INFO`. */
+const COMMON_SETTINGS: Readonly<Record<string, string>> = {
+  "--election-timeout": "election_timeout_ms",
+  "--heartbeat": "heartbeat_ms",
+  "--sync": "log_sync_as_leader",
+  "--max-memory": "maxmemory",
+  "--max-memory-policy": "maxmemory_policy",
+  "maxmemory-samples": "maxmemory_samples",
+  "--script-time-limit": "script_time_limit_ms",
+  "--compare-replicas": "compare_replicas"
+}
 
 const conjunction = new Intl.ListFormat("en-GB")
 
@@ -125,6 +141,26 @@ const differing = (field: string, what: string, advice: string): Check => ({ exa
     : []
 }
 
+const memoryLimits: Check = (cluster) => {
+  const field = "maxmemory_effective"
+  const limits = cluster.examined.map((each) => numberOf(each, field)).filter((bytes) => bytes > 0)
+  const advice = "The leader's limit applies. Give all nodes a --max-memory that fits each machine"
+  return Math.min(...limits) < (1 - MEMORY_DIFFERENCE_SHARE) * Math.max(...limits)
+    ? differing(field, "the effective memory limit", advice)(cluster)
+    : []
+}
+
+/** Members that have lost their folders form an empty cluster, which the other members refuse. */
+const isolated: Check = ofEach(({ id, report }, { leader }) =>
+  leader !== undefined && report.info["leader_id"] === "" &&
+  report.unconnected?.includes(leader) === true &&
+  `${id} runs without a connection to the leader. Read its log before you replace it: if other ` +
+    "members have lost their folders, it may have the only copy of the data " +
+    "(docs/operations.md#a-lost-data-folder)"
+)
+
+const UNHEARD = "no node is connected to it. If it runs, add its address to --at"
+
 const clocks: Check = ({ examined }) => {
   const ahead = examined.toSorted((a, b) => b.report.clockOffset.min - a.report.clockOffset.min)[0]!
   const behind = examined.toSorted((a, b) =>
@@ -140,7 +176,7 @@ const clocks: Check = ({ examined }) => {
 const clusters: Check = ({ listed }) =>
   new Set(listed.map(({ clusterId }) => clusterId)).size <= 1 ? [] : [
     "the addresses in --at belong to different clusters: " +
-    listed.map(({ address, clusterId }) => `${address} is in ${clusterId}`).join(", ") +
+    listed.map(({ at, clusterId }) => `${formatAddress(at)} is in ${clusterId}`).join(", ") +
     ". If clients use all of them, this is a split brain: stop the nodes of all clusters but one"
   ]
 
@@ -150,8 +186,8 @@ const problems: Readonly<Record<string, Check>> = {
   leader: (cluster) => cluster.leader === undefined ? [`no leader: ${whyNoLeader(cluster)}`] : [],
   replicas: ({ comparison }) =>
     comparison?.result === "differ" ? [ComparisonRules.describe(comparison)] : [],
-  down: ({ down }) =>
-    down.map(({ failure = "no node is connected to it", id }) => `${id} is down: ${failure}`),
+  isolated,
+  down: ({ down }) => down.map(({ failure = UNHEARD, id }) => `${id} is down: ${failure}`),
   connection: ofEach(({ id, report }, { down, members }) => {
     const cut = members.filter((each) =>
       report.unconnected?.includes(each.id) && !down.includes(each)
@@ -175,12 +211,10 @@ const problems: Readonly<Record<string, Check>> = {
   ),
   ...metricProblems,
   clocks,
-  "election-timeout": differing(
-    "election_timeout_ms",
-    "--election-timeout",
-    "Use the same value on all nodes"
-  ),
-  heartbeat: differing("heartbeat_ms", "--heartbeat", "Use the same value on all nodes"),
+  ...Record.mapEntries(COMMON_SETTINGS, (field, name) => [
+    name.replace("--", ""),
+    differing(field, name, "Use the same value on all nodes")
+  ]),
   version: differing("raftcache_version", "the version", "Complete the upgrade"),
   compare: ({ uncompared }) => uncompared === undefined ? [] : [uncompared]
 }
@@ -189,6 +223,7 @@ const notes: Readonly<Record<string, Check>> = {
   unexamined: ({ down, members }) =>
     members.filter((member) => member.address === undefined && !down.includes(member))
       .map(({ id }) => `${id} was not examined: this machine cannot reach it as a client`),
+  "memory-limit": memoryLimits,
   ...ofMetrics(MetricChecks.notes)
 }
 

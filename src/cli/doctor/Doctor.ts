@@ -48,7 +48,7 @@ export const run = (
       { concurrency: "unbounded" }
     )
     const uncompared = compare ? yield* Comparing.run(at) : undefined
-    const diagnosis = yield* Effect.match(Examination.examine(at), {
+    const diagnosis = yield* Effect.match(Examination.examine(at, listed), {
       onSuccess: (members) => Diagnosis.of(members, uncompared, listed),
       onFailure: unexamined
     })

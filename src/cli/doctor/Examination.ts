@@ -32,9 +32,10 @@ export interface Member {
   readonly failure: string | undefined
 }
 
-/** An address in `--at`, and the cluster of the node that answers there. */
+/** An address in `--at`, and the node that answers there. */
 export interface Listed {
-  readonly address: string
+  readonly at: Address
+  readonly id: string | undefined
   readonly clusterId: string
 }
 
@@ -62,8 +63,8 @@ export const identify = (addresses: ReadonlyArray<Address>): Effect.Effect<Reado
   Effect.allSuccesses(
     addresses.map((at) => {
       const address = Members.formatAddress(at)
-      return membersAt(at).pipe(
-        Effect.map(({ clusterId }) => ({ address, clusterId })),
+      return Effect.zip(membersAt(at), infoAt(at)).pipe(
+        Effect.map(([{ clusterId }, info]) => ({ at, id: info["node_id"], clusterId })),
         Effect.tapError(({ message }) =>
           Effect.logWarning(`--at: the cluster of ${address} is unknown: ${message}`)
         )
@@ -112,9 +113,13 @@ const reportAt = (at: Address) =>
     } satisfies Report
   })
 
-/** Fails if the node at `at` cannot be asked. That node is always among the results. */
+/**
+ * Fails if the node at `at` cannot be asked. That node is always among the results. It may not know
+ * a working address of a member to which it has no connection, so `listed` is tried, too.
+ */
 export const examine = (
-  at: Address
+  at: Address,
+  listed: ReadonlyArray<Listed>
 ): Effect.Effect<ReadonlyArray<Member>, RedisClient.RedisClientError> =>
   Effect.gen(function*() {
     const { clusterId, members } = yield* membersAt(at)
@@ -145,8 +150,13 @@ export const examine = (
     return yield* Effect.forEach(all, (fields) =>
       Effect.gen(function*() {
         const id = String(fields["id"])
-        const endpoint = endpointOf(id, String(fields["address"]))
-        const outcome = endpoint && (yield* Effect.either(reportOf(id, endpoint)))
+        let endpoint = endpointOf(id, String(fields["address"]))
+        let outcome = endpoint && (yield* Effect.either(reportOf(id, endpoint)))
+        const given = listed.find((each) => each.id === id && each.clusterId === clusterId)
+        if (outcome?._tag !== "Right" && given !== undefined) {
+          endpoint = given.at
+          outcome = yield* Effect.either(reportOf(id, endpoint))
+        }
         return {
           id,
           isVoter: fields["role"] !== "learner",

@@ -104,6 +104,18 @@ describe("with a leader, the diagnosis", () => {
     )
   })
 
+  it("warns against replacing a member that runs apart from the leader", () => {
+    const members = [member("n1", {}, { unconnected: ["n2"] }), leaderless("n2", ["n1"])]
+    assert.match(Diagnosis.of(members).summary, /but n2 runs .* only copy of the data/)
+  })
+
+  it("notes memory limits that differ more than those of equal machines", () => {
+    const limits = (...all: Array<string>) =>
+      findingsOf(...all.map((bytes, at) => member(`n${at + 1}`, { maxmemory_effective: bytes })))
+    assert.isEmpty(limits("1000", "990"))
+    assert.deepStrictEqual(limits("1000", "500"), ["note memory-limit"])
+  })
+
   it("finds a failed read and another version", () => {
     const other = member("n2", { raftcache_version: "0.1.0" }, { readFailure: "TRYAGAIN" })
     assert.deepStrictEqual(findingsOf(member("n1"), other), ["problem reads", "problem version"])
