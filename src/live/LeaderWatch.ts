@@ -1,10 +1,13 @@
 /**
  * Logs a warning, and then errors, while a node knows no leader, because it then refuses writes and
- * linearizable reads. A normal election ends before the first warning.
+ * linearizable reads. A normal election ends before the first warning. The leader of a new cluster
+ * warns once if a member is still missing.
  */
 import { Effect, Layer } from "effect"
+import * as FeatureLevels from "../node/FeatureLevels.js"
 import { Node } from "../node/Node.js"
 import type { Status } from "../node/Node.js"
+import * as FeatureLevel from "../raft/FeatureLevel.js"
 import { Endpoints } from "../service/Endpoints.js"
 
 /** The first warning comes after this many election timeouts, but not before `FIRST_MILLIS`. */
@@ -15,6 +18,9 @@ export const FIRST_MILLIS = 5_000
 const LASTING_FACTOR = 3
 
 export const INTERVAL_MILLIS = 60_000
+
+/** The members of a new cluster may start this much later than its leader without a warning. */
+export const FIRST_START_MILLIS = 10_000
 
 const POLL_MILLIS = 1_000
 
@@ -53,12 +59,23 @@ export const layer = (electionTimeoutMillis: number): Layer.Layer<never, never, 
     // does not count as time without a leader.
     let leaderlessMillis = 0
     let dueMillis = firstMillis
+    let waitedMillis = 0
+    const checkMembers = (): Effect.Effect<void> => {
+      const why = FeatureLevels.awaited(FeatureLevel.FIRST + 1, node.features)
+      if (why === undefined) return Effect.void
+      waitedMillis += POLL_MILLIS
+      return waitedMillis === FIRST_START_MILLIS
+        ? Effect.logWarning(
+          `${why}. Until then, features such as lists, scripts and connect() are refused`
+        )
+        : Effect.void
+    }
     const check = Effect.suspend(() => {
       const status = node.status()
       if (status.leader !== undefined) {
         leaderlessMillis = 0
         dueMillis = firstMillis
-        return Effect.void
+        return status.leader === status.id ? checkMembers() : Effect.void
       }
       leaderlessMillis += POLL_MILLIS
       if (leaderlessMillis < dueMillis) return Effect.void

@@ -110,6 +110,17 @@ export const refusal = (
   `${what} needs feature level ${needed} on every member, and the cluster is at level ` +
   `${level()}: ${remedy(membersBlocking(needed))}`
 
+/** Says which members the cluster waits for, if only their absence keeps it below `needed`. */
+export const awaited = (
+  needed: number,
+  { logged, membersBlocking }: Features
+): string | undefined => {
+  const blocking = logged() < needed ? membersBlocking(needed) : []
+  return blocking.length > 0 && blocking.every(({ isDisconnected }) => isDisconnected)
+    ? `the cluster waits until all its members have been connected at once: ${remedy(blocking)}`
+    : undefined
+}
+
 const remedy = (blocking: ReadonlyArray<BlockingMember>): string => {
   const idsOf = (isDisconnected: boolean) =>
     blocking.filter((each) => each.isDisconnected === isDisconnected).map(({ id }) => id).join(", ")

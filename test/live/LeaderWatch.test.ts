@@ -5,25 +5,59 @@ import * as LeaderWatch from "../../src/live/LeaderWatch.js"
 import { Node } from "../../src/node/Node.js"
 import { Endpoints } from "../../src/service/Endpoints.js"
 
+/** Returns the log of n1, which has no connection to n3. */
+const watch = (leader: () => string | undefined, features = {}) =>
+  Effect.gen(function*() {
+    const lines: Array<string> = []
+    const logger = Logger.make(({ logLevel, message }) =>
+      lines.push(`${logLevel.label} ${message}`)
+    )
+    const status = () => ({ id: "n1", members: ["n1", "n2", "n3"], leader: leader() })
+    yield* Layer.build(LeaderWatch.layer(300)).pipe(
+      Effect.provideService(Node, { status, features } as unknown as Node["Type"]),
+      Effect.provideService(Endpoints, {
+        announce: () => {},
+        of: () => undefined,
+        isConnected: (peer) => peer === "n2",
+        subscriptions: new ClusterSubscriptions()
+      }),
+      Effect.provide(Logger.replace(Logger.defaultLogger, logger))
+    )
+    return lines
+  })
+
+describe("a member that a new cluster waits for", () => {
+  const at = (level: number, isDisconnected = true) => ({
+    logged: () => level,
+    membersBlocking: () => [{ id: "n3", isDisconnected }]
+  })
+
+  it.scoped("is named once by the leader, after some seconds", () =>
+    Effect.gen(function*() {
+      const lines = yield* watch(() => "n1", at(1))
+      yield* TestClock.adjust(LeaderWatch.FIRST_START_MILLIS - 1)
+      assert.isEmpty(lines)
+      yield* TestClock.adjust(1)
+      assert.match(lines.join(), /^WARN the cluster waits .* no connection to n3\. Start/)
+      yield* TestClock.adjust(3 * LeaderWatch.FIRST_START_MILLIS)
+      assert.lengthOf(lines, 1)
+    }))
+
+  it.scoped("is not named by a follower, nor is a member that has left later or is older", () =>
+    Effect.gen(function*() {
+      const logs = yield* Effect.all(
+        [watch(() => "n2", at(1)), watch(() => "n1", at(11)), watch(() => "n1", at(1, false))]
+      )
+      yield* TestClock.adjust(2 * LeaderWatch.FIRST_START_MILLIS)
+      assert.isEmpty(logs.flat())
+    }))
+})
+
 describe("a node without a leader", () => {
   it.scoped("warns after some seconds, then logs errors, and names the missing members", () =>
     Effect.gen(function*() {
-      const lines: Array<string> = []
-      const logger = Logger.make(({ logLevel, message }) =>
-        lines.push(`${logLevel.label} ${message}`)
-      )
       let leader: string | undefined
-      const status = () => ({ id: "n1", members: ["n1", "n2", "n3"], leader })
-      yield* Layer.build(LeaderWatch.layer(300)).pipe(
-        Effect.provideService(Node, { status } as unknown as Node["Type"]),
-        Effect.provideService(Endpoints, {
-          announce: () => {},
-          of: () => undefined,
-          isConnected: (peer) => peer === "n2",
-          subscriptions: new ClusterSubscriptions()
-        }),
-        Effect.provide(Logger.replace(Logger.defaultLogger, logger))
-      )
+      const lines = yield* watch(() => leader)
       yield* TestClock.adjust(LeaderWatch.FIRST_MILLIS - 1)
       assert.isEmpty(lines, "an election may take that long")
       yield* TestClock.adjust(1)

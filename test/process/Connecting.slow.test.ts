@@ -63,7 +63,7 @@ it("a client waits for the last member of a new cluster, and names it at its tim
   const patient = connected({ at, requestTimeout: "1 minute" })
   await expect.poll(() => connected({ at, requestTimeout: "1 second" }).catch(String), {
     timeout: 30_000
-  }).toMatch(/no connection to n3/)
+  }).toMatch(/^\w+: the cluster waits until all its members .* no connection to n3/)
   await cluster.complete()
   const cache = await patient
   assert.strictEqual(await cache.increment("count"), 1)

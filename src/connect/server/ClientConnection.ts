@@ -279,8 +279,12 @@ export class ClientConnection {
     if (status().leader === undefined) return { _tag: "Refused", reason: "NoLeader" }
     const blocking = features.membersBlocking(Levels.CLIENTS)
     if (features.logged() < Levels.CLIENTS && blocking.length > 0) {
-      const why = FeatureLevels.refusal("connect()", Levels.CLIENTS, features)
-      if (blocking.some((each) => !each.isDisconnected)) return Protocol.rejected(`ERR ${why}`)
+      const why = FeatureLevels.awaited(Levels.CLIENTS, features)
+      if (why === undefined) {
+        return Protocol.rejected(
+          `ERR ${FeatureLevels.refusal("connect()", Levels.CLIENTS, features)}`
+        )
+      }
       // The last member of a new cluster may be a moment late, so the client is to try again.
       this.#replies.add(Protocol.NOTICE, Protocol.rejected(why))
     }
