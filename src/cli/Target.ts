@@ -85,20 +85,23 @@ const orSilence = (request: string) => (probe: Effect.Effect<string | undefined>
   )
 
 /**
- * The first node in `--at` that reaches a quorum, or else the first that answers. It is found by
- * reads, so the command itself goes to one node only, and no change can happen twice.
+ * The first node in `--at` that reaches a quorum, or else the first that answers, or else another
+ * server, such as a proxy. It is found by reads, so the command itself goes to one node only, and
+ * no change can happen twice.
  */
 export const choose = (addresses: Addresses): Effect.Effect<RedisClient.Address> =>
   Effect.gen(function*() {
     let answering: RedisClient.Address | undefined
+    let foreign: RedisClient.Address | undefined
     for (const address of addresses.length > 1 ? addresses : []) {
       const silence = yield* silenceAt(address)
       const why = silence ?? (yield* quorumFailureAt(address))
       if (why === undefined) return address
-      if (silence === undefined) answering ??= address
+      if (why.endsWith(RedisClient.NOT_A_NODE)) foreign ??= address
+      else if (silence === undefined) answering ??= address
       yield* warnOfSkipped(address, why)
     }
-    return answering ?? addresses[0]
+    return answering ?? foreign ?? addresses[0]
   })
 
 export const of = (

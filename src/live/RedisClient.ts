@@ -287,9 +287,16 @@ const sender = (
   return { send, post: (parts) => socket.writeAll(parts), failed: Deferred.await(failed) }
 }
 
+export const NOT_A_NODE = "is not a node of raftcache, but Redis or a similar server. Check the " +
+  "address, and whether that server has taken the node's port"
+
 const errorOf = (address: Address, { message }: RespValue.ErrorReply): RedisClientError => {
   const reply = ErrorReason.of(message)
-  const explained = reply === "NeedsTls" ? needsTls(address) : message
+  const explained = reply === "NeedsTls"
+    ? needsTls(address)
+    : ErrorReason.lacksRaft(message)
+    ? `${Members.formatAddress(address)} ${NOT_A_NODE}`
+    : message
   return new RedisClientError({ reason: "Refused", message: explained, reply })
 }
 

@@ -36,6 +36,10 @@ export const of = (message: string): ErrorReason =>
   (Object.keys(PATTERNS) as Array<keyof typeof PATTERNS>)
     .find((reason) => PATTERNS[reason].test(message)) ?? "Other"
 
+/** Stricter than `UnknownCommand`, which also matches an error that quotes the id "unknown". */
+export const lacksRaft = (message: string): boolean =>
+  /^(ERR )?(unknown|unsupported) command \W?raft\b/i.test(message)
+
 export const isForbidden = (reason: ErrorReason): boolean =>
   reason === "Forbidden" || reason === "KeyForbidden"
 

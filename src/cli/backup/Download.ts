@@ -23,9 +23,9 @@ export const open = ([first, next, ...rest]: Target.Addresses): ReturnType<typeo
 
 const openAt = (address: RedisClient.Address) =>
   Effect.gen(function*() {
-    const { ask } = yield* RedisClient.open(address)
+    const { ask, send } = yield* RedisClient.open(address)
     // A node that hangs is noticed here, and not only after the long limit.
-    yield* ask(["PING"])
+    yield* send([["PING"]])
     const progress = ProgressBar.status(process.stderr)
     progress.show("the node writes a snapshot")
     const taken = Effect.ensuring(ask(["RAFT", "BACKUP"], SNAPSHOT_LIMIT_MILLIS), progress.erase)
@@ -46,14 +46,10 @@ const openAt = (address: RedisClient.Address) =>
     }).pipe(Effect.mapError(explain))
   }).pipe(Effect.mapError(explain))
 
-const explain = (error: RedisClient.RedisClientError): CommandError => {
-  if (error.reply !== "UnknownCommand" && error.reply !== "UnknownSubcommand") {
-    return new CommandError({ message: Target.forOperators(error).message })
-  }
-  return new CommandError({
-    message: error.reply === "UnknownCommand"
-      ? "the server is not a node of raftcache. Check --at"
-      : "the node runs a version before 0.2.0, which cannot take a backup. Upgrade it, or stop " +
+const explain = (error: RedisClient.RedisClientError): CommandError =>
+  new CommandError({
+    message: error.reply === "UnknownSubcommand"
+      ? "the node runs a version before 0.2.0, which cannot take a backup. Upgrade it, or stop " +
         "it and copy its data folder"
+      : Target.forOperators(error).message
   })
-}
