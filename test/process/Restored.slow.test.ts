@@ -76,7 +76,7 @@ it("a change of the members can expect the index of their configuration", async 
   expect(await remove(2 ** 53)).toMatchObject({
     message: expect.stringContaining("not an integer")
   })
-  expect(await remove(index - 1)).toMatchObject({ message: expect.stringContaining("changed") })
+  expect(await remove(index - 1)).toMatchObject({ message: expect.stringContaining("outdated") })
   await remove(index)
   expect(await cluster.nodes[2]!.giveUp()).toMatchObject({ code: 3 })
   cluster.forget(cluster.nodes[2]!)
