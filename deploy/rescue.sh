@@ -42,6 +42,7 @@ HOSTS_HELP='See "Hosts that are unreachable" in docs/deployment.md'
 
 usage() { echo "$USAGE" >&2 && exit 2; }
 fail() { echo "$*" >&2 && exit 1; }
+warn() { echo "warning: $*" >&2; }
 refuse() { fail "nothing was changed, because $*"; }
 contains() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac }
 
@@ -76,7 +77,7 @@ kubernetes_nodes() {
   replicas=$(statefulset .spec.replicas "$@") || exit
   [ "$replicas" -gt 0 ] || fail "the StatefulSet has no replicas. Scale it to its usual size"
   first=$(statefulset .spec.ordinals.start "$@") || exit
-  seq -s ' ' -f raftcache-%g "${first:-0}" $((${first:-0} + replicas - 1))
+  seq "${first:-0}" $((${first:-0} + replicas - 1)) | sed 's/^/raftcache-/' | xargs
 }
 kubernetes_address() {
   statefulset ".spec.template.spec.$CONTAINER.args" "$@" | grep -qF "$node.raftcache-peers:" ||
@@ -95,6 +96,7 @@ kubernetes_check() {
   tolerated=$(statefulset 'range .spec.template.spec.tolerations[*]}:{.key} {end' "$@")
   for node in $nodes; do
     check_pod "$@"
+    [ -n "$host_fields" ] || warn "cannot read the Node $host. Check that it is ready and not cordoned"
     if [ "$revision" = "$wanted" ]; then
       new_states="$new_states $state"
     else
@@ -140,16 +142,16 @@ kubernetes_start() {
 
 is_idle() { case $1 in *http.createServer*) ;; *) return 1 ;; esac }
 
-# Sets $state, $host, $taints, $revision and $command for the pod $node. A user who may not read
-# Nodes still sees most lost hosts: their pods lose the condition Ready, but keep ContainersReady.
+# Sets $state, $host, $host_fields, $taints, $revision and $command for the pod $node. A user who may
+# not read Nodes still sees most lost hosts: their pods lose Ready, but keep ContainersReady.
 read_pod() {
   fields=$(kubectl "$@" get pod "$node" --ignore-not-found --output "jsonpath=$POD") || exit
   IFS=, read -r host deleted revision phase conditions command <<END
 $fields
 END
-  fields=${host:+$(kubectl "$@" get node "$host" --output "jsonpath=$HOST" 2>/dev/null || :)}
-  taints=${fields#*,}
-  case ${host:+scheduled},${fields%,*},$conditions,$deleted,$phase in
+  host_fields=${host:+$(kubectl "$@" get node "$host" --output "jsonpath=$HOST" 2>/dev/null || :)}
+  taints=${host_fields#*,}
+  case ${host:+scheduled},${host_fields%,*},$conditions,$deleted,$phase in
     ,*) state=unscheduled ;;
     scheduled,Unknown,* | scheduled,False,* | scheduled,,FalseTrue,*) state=unreachable ;;
     *,TrueTrue,,Running) state=ready ;;
@@ -184,8 +186,9 @@ check_secrets() {
   fields='range .spec.template.spec.volumes[*]}{.secret.optional}:{.secret.secretName} {end'
   for secret in $(statefulset "$fields" "$@"); do
     case $secret in true:* | *:) continue ;; esac
-    case $(kubectl "$@" get secret "${secret#*:}" 2>&1) in *NotFound*)
-      refuse "new pods need the Secret ${secret#*:}. Create it" ;;
+    said=$(kubectl "$@" get secret "${secret#*:}" 2>&1) || case $said in
+      *NotFound*) refuse "new pods need the Secret ${secret#*:}. Create it" ;;
+      *) warn "cannot read the Secret ${secret#*:}. Check that it exists" ;;
     esac
   done
 }
@@ -248,9 +251,33 @@ await_idle() {
   done
   [ -n "$late" ] || return 0
   [ "$action" = stop ] || fail "not all volumes can be reached:$late See kubectl describe pods"
-  echo "warning:$late See kubectl describe pods" >&2
+  warn "${late# } See kubectl describe pods"
   [ $((2 * $(echo "$unconfirmed" | wc -w))) -le "$(echo "$nodes" | wc -w)" ] ||
     fail "these nodes may still run, and form a quorum:$unconfirmed. Turn their hosts off"
+}
+
+# A single pod needs a quorum, because the StatefulSet may have been shrunk to an outdated survivor.
+other_pod_has_data() (
+  case $nodes in *' '*) script="[ -e $data/identity ]" ;; *) script='raftcache backup -' ;; esac
+  for node in $nodes; do
+    read_pod "$@"
+    if contains 'ready running idle' "$state" && kubernetes_run "$@"; then return; fi
+  done </dev/null >/dev/null
+  return 1
+)
+
+# A survivor's pod has no host after a drain, or if the StatefulSet was shrunk to another pod.
+check_volume_host() {
+  fields='.spec.nodeAffinity.required.nodeSelectorTerms[*].*[?(@.operator=="In")].values[*]'
+  hosts=$(kubectl "$@" get pv "$volume" --output "jsonpath={$fields}")
+  case $(for host in $hosts; do
+    kubectl "$@" get node "$host" --ignore-not-found --output "jsonpath=$READY" || :
+    kubectl "$@" get nodes -l "kubernetes.io/hostname=$host" --output "jsonpath={.items[*]${READY#?}" || :
+  done) in
+    *True*) other_pod_has_data "$@" || refuse "the volume of $node is on $hosts, which is reachable," \
+      "and may have the last copy of the data. Check which pods have survived. $HOSTS_HELP" ;;
+    '') warn "cannot check that the host of the volume $volume is off. $HOSTS_HELP" ;;
+  esac
 }
 
 # Deleting a claim usually deletes its data. A retained volume keeps its data and its claimRef, so
@@ -262,6 +289,7 @@ retire_volume() {
   esac
   volume=$(kubectl "$@" get pvc "data-$node" --ignore-not-found --output 'jsonpath={.spec.volumeName}')
   [ -n "$volume" ] || { echo "$node has no volume" && return; }
+  [ "$state" = unreachable ] || check_volume_host "$@"
   policy=persistentVolumeReclaimPolicy
   advice="No data was deleted. Correct the error, and run this command again."
   kubectl "$@" patch pv "$volume" --patch "{\"spec\": {\"$policy\": \"Retain\"}}"

@@ -27,6 +27,10 @@ POD=$POD',{.status.conditions[?(@.type=="Ready")].lastTransitionTime}'
 
 fail() { echo "$*" >&2 && exit 1; }
 contains() { case " $1 " in *" $2 "*) ;; *) return 1 ;; esac }
+warn_unreadable() {
+  contains "$warned" "$1" || echo "warning: cannot read $1. Check that $2" >&2
+  warned="$warned $1"
+}
 
 # Prints a line for each pod: its name, "old" or "new", its state, its number of restarts, and the
 # times of its creation and of the last change of its readiness.
@@ -54,15 +58,16 @@ field() {
   kubectl "$@" get "${object%/*}" "${object#*/}" --output "jsonpath={$path}" 2>/dev/null
 }
 
-# Fails if the successor of $pod is known not to start. What the user may not read is not checked.
+# Fails if the successor of $pod is known not to start. An unreadable object is only a warning.
 require_successor() {
   case $command in *http.createServer*)
     fail "rescue.sh has stopped the nodes. Finish the recovery, or run its action \"start\"" ;;
   esac
   for secret in $(kubectl "$@" get statefulset raftcache --output "jsonpath=$SECRETS"); do
     case $secret in true:* | *:) continue ;; esac
-    case $(kubectl "$@" get secret "${secret#*:}" 2>&1) in *NotFound*)
-      fail "$pod is kept, because a new pod needs the Secret ${secret#*:}. Create it" ;;
+    said=$(kubectl "$@" get secret "${secret#*:}" 2>&1) || case $said in
+      *NotFound*) fail "$pod is kept, because a new pod needs the Secret ${secret#*:}. Create it" ;;
+      *) warn_unreadable "the Secret ${secret#*:}" "it exists and has all its keys" ;;
     esac
   done
   mounted=$(field statefulset/raftcache '..volumes[?(@.name=="secrets")].secret.secretName' "$@" || :)
@@ -72,12 +77,20 @@ require_successor() {
       case $keys in *\""${key##*/}"*) ;; *) fail "$pod is kept, because its Secret lacks \"${key##*/}" ;; esac
     done
   fi
-  if host=$(field "pod/$pod" .spec.nodeName "$@") && [ -n "$(field "node/$host" .spec.unschedulable "$@")" ]; then
-    case $(field "pv/$(field "pvc/data-$pod" .spec.volumeName "$@")" .spec.nodeAffinity "$@") in *\""$host"\"*)
+  host=$(field "pod/$pod" .spec.nodeName "$@" || :) cordoned=''
+  [ -z "$host" ] || cordoned=$(field "node/$host" .spec.unschedulable "$@") ||
+    warn_unreadable Nodes "no host is cordoned"
+  if [ -n "$cordoned" ]; then
+    label=$(field "node/$host" '.metadata.labels.kubernetes\.io/hostname' "$@" || :)
+    affinity=$(field "pv/$(field "pvc/data-$pod" .spec.volumeName "$@")" .spec.nodeAffinity "$@") ||
+      warn_unreadable "the volume of $pod" "it can move from $host, which is cordoned"
+    case $affinity in *\""$host"\"* | *\""$label"\"*)
       fail "$pod is kept, because its volume is on $host, which is cordoned. Uncordon the host" ;;
     esac
   fi
-  [ -z "$(field "pvc/data-$pod" .metadata.deletionTimestamp "$@")" ] ||
+  deleted=$(field "pvc/data-$pod" .metadata.deletionTimestamp "$@") ||
+    warn_unreadable "the claim of $pod" "it is not being deleted"
+  [ -z "$deleted" ] ||
     fail "$pod is kept, because its claim is being deleted, so it would lose its data." \
       "See \"A pod that lost its volume\" in docs/deployment.md"
 }
@@ -128,7 +141,7 @@ case $pause in '' | *[!0-9]*) echo "$USAGE" >&2 && exit 2 ;; esac
 # Without the budget, a drain could stop a second pod.
 kubectl "$@" get poddisruptionbudget raftcache >/dev/null
 
-told='' worked='' started='' steady=0 replaced='' must_pause=yes
+told='' warned='' worked='' started='' steady=0 replaced='' must_pause=yes
 for _ in $(seq "$ROUNDS"); do
   state=$(kubectl "$@" get statefulset raftcache --output "jsonpath=$STATE")
   IFS=, read -r namespace generation observed replicas revision command <<END
