@@ -1,18 +1,11 @@
 /** deploy/rescue.sh while hosts are down or tainted. */
-import { existsSync } from "node:fs"
-import { basename } from "node:path"
 import { expect, it } from "vitest"
-import { recipesOf } from "../process/deploy/Recipes.js"
-import { api } from "./Api.js"
-import { APPLY, BACK_UP, INSPECT, RECOVER, RESTORE, Site, START, STOP } from "./Site.js"
-
-const [recipe = "", grow = ""] = recipesOf("Hosts that are unreachable")
-const [retire] = /^sh .*--host-is-off/m.exec(recipe)!
+import { APPLY, BACK_UP, RECOVER, RESTORE, retire, Site, START, STOP } from "./Site.js"
 
 it("with one host down, a restore stops no node, but stop and start work", async () => {
   const site = await Site.installed()
   await site.run(BACK_UP)
-  await site.expectRefusal(retire, /the host of raftcache-0 is reachable/)
+  await site.expectRefusal(retire(0), /the host of raftcache-0 is reachable/)
   const powerOn = await site.cutPower(2)
   await site.expectRefusal(RESTORE, /nothing was changed.*raftcache-2/)
   await site.expectReady(0, 1)
@@ -49,7 +42,7 @@ it("a pod whose volume was retired joins again when it has a host", async () => 
   const site = await Site.installed()
   const powerOn = await site.cutPower(0)
   await site.expectReady(1, 2)
-  await site.run(retire, "touch cache.backup")
+  await site.run(retire(0), "touch cache.backup")
   await expect.poll(() => site.podIds()).toHaveLength(3)
   // If the other pods were replaced now, this pod could take the host of one of their volumes.
   await site.expectRefusal(RESTORE, /raftcache-0 is unscheduled/)
@@ -58,34 +51,25 @@ it("a pod whose volume was retired joins again when it has a host", async () => 
   await site.expectEverywhere("hello")
 })
 
-it("retired volumes keep their data, and do not serve when their hosts return", async () => {
-  const site = await Site.installed()
-  const volumes = [await site.volumeOf(0), await site.volumeOf(2)]
-  const powerOn = await site.cutPower(0, 2)
-  await site.expectReady()
-  await site.expectRefusal(INSPECT, /is unreachable/)
-  await site.expectRefusal(retire.replace("--host-is-off", ""), /--host-is-off is missing/)
-  await site.expectRefusal(`IGNORED='patch pv' ${retire}`, /is not Retain/)
-  expect(site.countCalls("delete pvc")).toBe(0)
-
-  await site.run(recipe)
-  await site.expectEverywhere("hello", [1])
-  await site.ask(1, "SET", "greeting", "later")
-  powerOn()
-  await site.run(
-    `kubectl wait nodes --selector namespace=${site.kubelet.namespace} --for condition=ready`
-  )
-  // A full disk of this machine would be a finding, too.
-  expect(await site.run(`${grow} || :`)).toMatch(
-    /^(?![^]*different clusters)([^]*:6379 +(leader|follower)){3}/
-  )
-  await site.expectEverywhere("later")
-  for (const folder of volumes) {
-    const { spec, status } = await api("GET", `persistentvolumes/${basename(folder)}`)
-    expect([status.phase, spec.claimRef.namespace]).toEqual(["Released", site.kubelet.namespace])
-    expect(existsSync(`${folder}/node/identity`)).toBe(true)
+it.each([[[0, 1]], [[0]]])(
+  "volumes that are left over from shrinking to %j can be retired",
+  async (kept) => {
+    const site = await Site.installed()
+    site.useBusyBox()
+    const removed = [2, 1].filter((pod) => !kept.includes(pod))
+    await site.run(
+      BACK_UP,
+      ...removed.map((pod) =>
+        `kubectl exec raftcache-0 -- raftcache members remove raftcache-${pod}`
+      ),
+      `kubectl scale statefulset raftcache --replicas ${kept.length}`,
+      ...removed.map((pod) => `kubectl wait pod raftcache-${pod} --for delete --timeout 3m`)
+    )
+    await site.expectRefusal(RESTORE, /has no pod.*or retire/)
+    await site.run(...removed.map(retire), RESTORE)
+    await site.expectEverywhere("hello", kept)
   }
-})
+)
 
 it("a restore works on dedicated hosts, with another probe, and after a corrected image", async () => {
   const site = await Site.make()

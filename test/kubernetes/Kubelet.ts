@@ -13,7 +13,8 @@ import type { Resource } from "./Api.js"
 import { serveExec } from "./Exec.js"
 import { Network } from "./Network.js"
 import { Pod } from "./Pod.js"
-import { provision, writeSecret } from "./Volumes.js"
+import { provision, topologyOf, writeSecret } from "./Volumes.js"
+import type { TopologyKey } from "./Volumes.js"
 
 const ROUND_MILLIS = 500
 const HEARTBEAT_MILLIS = 4_000
@@ -28,6 +29,8 @@ export class Kubelet {
   readonly hosts = new Set<string>()
   /** By name. */
   readonly pods = new Map<string, Pod>()
+  /** The label in the node affinity of new volumes. */
+  topologyKey: TopologyKey = "kubernetes.io/hostname"
   readonly network: Network
   readonly #server: Server
   readonly #port: number
@@ -70,7 +73,7 @@ export class Kubelet {
   }
 
   async updateVolumes(): Promise<void> {
-    await provision(this.namespace, this.folder)
+    await provision(this.namespace, this.folder, this.topologyKey)
     for (const secret of (await this.get("secrets")).items) writeSecret(secret, this.folder)
   }
 
@@ -97,7 +100,7 @@ export class Kubelet {
     }
     for (const name of this.hosts) {
       if (await api("PATCH", `nodes/${name}/status`, { status })) continue
-      const labels = { "kubernetes.io/hostname": name, namespace: this.namespace }
+      const labels = { ...topologyOf(name), namespace: this.namespace }
       await api("POST", "nodes", { metadata: { name, labels }, status })
     }
   }

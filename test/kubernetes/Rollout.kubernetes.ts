@@ -26,6 +26,7 @@ it.each([
   "a mistyped %s costs one pod, even if another restarts, and can be undone",
   async (_, right, wrong) => {
     const site = await Site.installed()
+    site.useBusyBox()
     const [, ...working] = await site.podIds()
     site.edit(right, wrong)
     const first = site.start(APPLY, `exec ${SCRIPT}`)
@@ -66,6 +67,7 @@ it("repairs a cluster whose pods all lack their image, crash, or cannot connect"
 
 it("changes the password, but replaces no pod whose successor cannot start", async () => {
   const site = await Site.installed()
+  site.useBusyBox()
   expect(await site.run(rollOut)).toMatch(/no pod was replaced.*rollout restart/)
   const old = await site.password()
   await site.run(...recipesOf("Change a Secret"))

@@ -1,4 +1,5 @@
 /** One installation in a namespace of its own, with the shell of its operator. */
+import { execFileSync } from "node:child_process"
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { expect, onTestFinished } from "vitest"
@@ -21,6 +22,9 @@ export const APPLY = "kubectl apply -f deploy/kubernetes.yaml"
 export const START = "sh deploy/rescue.sh kubernetes start"
 export const STOP = "sh deploy/rescue.sh kubernetes stop"
 export const THREE = [0, 1, 2]
+
+export const retire = (ordinal: number): string =>
+  `sh deploy/rescue.sh kubernetes retire raftcache-${ordinal} --host-is-off`
 
 /** Calls the real program, except for calls that contain the text of FAILING or IGNORED. */
 const KUBECTL = `#!/bin/sh
@@ -70,6 +74,11 @@ export class Site {
     await this.ask(0, "SET", "greeting", "hello")
     await this.expectEverywhere("hello")
     return this
+  }
+
+  /** Replaces the operator's `sh`, `awk`, `sed` and so on with all applets of BusyBox. */
+  useBusyBox(): void {
+    execFileSync("busybox", ["--install", "-s", this.folder])
   }
 
   start(...lines: ReadonlyArray<string>): Program {

@@ -6,17 +6,30 @@ import type { Resource } from "./Api.js"
 export const USER = 1000
 const PROVISIONER = "local.test"
 
+/** The labels by which a volume can name its host. Only the last equals the name of the Node. */
+export const topologyOf = (host: string) => ({
+  "kubernetes.io/hostname": `${host}-label`,
+  "topology.kubernetes.io/zone": `${host}-zone`,
+  "local.test/node": host
+})
+
+export type TopologyKey = keyof ReturnType<typeof topologyOf>
+
 /**
  * Creates a volume for each new claim. Deletes the data of a deleted claim unless it is retained.
  */
-export const provision = async (namespace: string, folder: string): Promise<void> => {
+export const provision = async (
+  namespace: string,
+  folder: string,
+  key: TopologyKey
+): Promise<void> => {
   for (const { metadata, spec } of await list(`namespaces/${namespace}/persistentvolumeclaims`)) {
     const host = metadata.annotations?.["volume.kubernetes.io/selected-node"]
     if (host === undefined || spec.volumeName) continue
     const name = `pvc-${metadata.uid}`
     mkdirSync(`${folder}/${name}/lost+found`, { recursive: true })
     chownSync(`${folder}/${name}`, USER, USER)
-    const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [host] }]
+    const matchExpressions = [{ key, operator: "In", values: [topologyOf(host)[key]] }]
     await api("POST", "persistentvolumes", {
       metadata: {
         name,
