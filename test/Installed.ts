@@ -13,6 +13,7 @@ const TESTED_WITH = {
   "redis-benchmark": "that client",
   "openssl": "TLS",
   "flock": "locks on file systems without sockets",
+  "busybox": "the scripts in deploy under BusyBox",
   "chromium": "pages in a browser",
   "prometheus": "scraping by Prometheus",
   "promtool": "the syntax of metrics, and the alerts",
