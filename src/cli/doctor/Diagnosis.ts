@@ -159,7 +159,22 @@ const isolated: Check = ofEach(({ id, report }, { leader }) =>
     "(docs/operations.md#a-lost-data-folder)"
 )
 
-const UNHEARD = "no node is connected to it. If it runs, add its address to --at"
+/** Finds nodes in `--at` that the cluster has removed, or whose place another process has taken. */
+const strays: Check = ({ examined, listed, members }) =>
+  listed.flatMap(({ at, clusterId, info }) => {
+    const [id, address] = [info["node_id"], formatAddress(at)]
+    if (clusterId !== examined[0]!.report.info["dbid"]) return []
+    if (!members.some((member) => member.id === id)) {
+      return `${id} runs at ${address}, but is not a member. Read its log before you discard it`
+    }
+    const twin = examined.find((member) => member.id === id && member.address !== address)
+    return twin && ["process_id", "tcp_port"].some((name) => twin.report.info[name] !== info[name])
+      ? `${id} runs both at ${address} and at ${twin.address}. Keep both data folders, and see ` +
+        "docs/operations.md#locked-out-by-a-copy"
+      : []
+  })
+
+const UNHEARD = "no node is connected to it. If it runs, read its log before you replace it"
 
 const clocks: Check = ({ examined }) => {
   const ahead = examined.toSorted((a, b) => b.report.clockOffset.min - a.report.clockOffset.min)[0]!
@@ -183,6 +198,7 @@ const clusters: Check = ({ listed }) =>
 /** In the order of their importance. */
 const problems: Readonly<Record<string, Check>> = {
   clusters,
+  strays,
   leader: (cluster) => cluster.leader === undefined ? [`no leader: ${whyNoLeader(cluster)}`] : [],
   replicas: ({ comparison }) =>
     comparison?.result === "differ" ? [ComparisonRules.describe(comparison)] : [],

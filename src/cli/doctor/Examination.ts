@@ -35,7 +35,7 @@ export interface Member {
 /** An address in `--at`, and the node that answers there. */
 export interface Listed {
   readonly at: Address
-  readonly id: string | undefined
+  readonly info: Info
   readonly clusterId: string
 }
 
@@ -64,7 +64,7 @@ export const identify = (addresses: ReadonlyArray<Address>): Effect.Effect<Reado
     addresses.map((at) => {
       const address = Members.formatAddress(at)
       return Effect.zip(membersAt(at), infoAt(at)).pipe(
-        Effect.map(([{ clusterId }, info]) => ({ at, id: info["node_id"], clusterId })),
+        Effect.map(([{ clusterId }, info]) => ({ at, info, clusterId })),
         Effect.tapError(({ message }) =>
           Effect.logWarning(`--at: the cluster of ${address} is unknown: ${message}`)
         )
@@ -152,7 +152,9 @@ export const examine = (
         const id = String(fields["id"])
         let endpoint = endpointOf(id, String(fields["address"]))
         let outcome = endpoint && (yield* Effect.either(reportOf(id, endpoint)))
-        const given = listed.find((each) => each.id === id && each.clusterId === clusterId)
+        const given = listed.find((each) =>
+          each.info["node_id"] === id && each.clusterId === clusterId
+        )
         if (outcome?._tag !== "Right" && given !== undefined) {
           endpoint = given.at
           outcome = yield* Effect.either(reportOf(id, endpoint))

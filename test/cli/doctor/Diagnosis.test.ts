@@ -109,6 +109,17 @@ describe("with a leader, the diagnosis", () => {
     assert.match(Diagnosis.of(members).summary, /but n2 runs .* only copy of the data/)
   })
 
+  it("finds a node in --at that is no member, or that runs twice", () => {
+    const own = { node_id: "n1", dbid: "c1", process_id: "7", tcp_port: "6379" }
+    const summaryWith = (info: object) =>
+      Diagnosis.of([member("n1", own)], undefined, [
+        { at: { host: "alias", port: 1 }, clusterId: "c1", info: { ...own, ...info } }
+      ]).summary
+    assert.include(summaryWith({}), "all is well")
+    assert.include(summaryWith({ node_id: "n3" }), "n3 runs at alias:1, but is not a member")
+    assert.include(summaryWith({ process_id: "8" }), "n1 runs both at alias:1 and at n1:6379")
+  })
+
   it("notes memory limits that differ more than those of equal machines", () => {
     const limits = (...all: Array<string>) =>
       findingsOf(...all.map((bytes, at) => member(`n${at + 1}`, { maxmemory_effective: bytes })))
