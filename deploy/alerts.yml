@@ -134,12 +134,12 @@ groups:
           summary: "The disk of {{ $labels.instance }} is 90% full, or snapshots cannot be written"
           runbook: docs/operations.md#a-full-disk
 
-      # A cache that evicts keys stays at its limit, and refuses nothing. Nodes before 0.9.0 lack
-      # raftcache_can_evict, and are judged by their recent evictions.
+      # A cache that evicts keys stays at its limit, and refuses nothing. A node with few evictable
+      # keys is judged by its recent evictions, and so is a node before 0.9.0, which lacks that gauge.
       - alert: RaftcacheOutOfMemory
         expr: >-
           raftcache_memory_used_bytes > 0.9 * (raftcache_memory_max_effective_bytes > 0)
-          unless raftcache_can_evict == 1
+          unless raftcache_keys_evictable > 0.1 * raftcache_keys
           unless increase(raftcache_evicted_keys_total[10m]) > 0
           or max_over_time(raftcache_out_of_memory[1m]) == 1
         for: 5m

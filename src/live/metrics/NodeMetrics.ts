@@ -131,10 +131,12 @@ const memory: Rows = [
   ),
   gauge(
     "",
-    "can_evict",
-    "1 if the eviction policy is `allkeys-`, or is `volatile-` and a key has a TTL, else 0.",
+    "keys_evictable",
+    "Number of keys that the eviction policy may evict.",
     ({ store, store: { memory: { policy } } }) =>
-      Number(policy.startsWith("volatile-") ? store.total("ttlCount") > 0 : policy !== "noeviction")
+      policy === "noeviction"
+        ? 0
+        : store.total(policy.startsWith("volatile-") ? "ttlCount" : "size")
   ),
   text(
     "maxmemory_policy",

@@ -96,12 +96,12 @@ describe("the text for Prometheus", () => {
       expect(alone).not.toHaveProperty("connected_clients")
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
-  it.scopedLive("says whether the policy can evict a key", () =>
+  it.scopedLive("counts the keys that the policy may evict", () =>
     Effect.gen(function*() {
       const ask = yield* serve
       const after = (line: string) =>
         Effect.zipWith(ask(...line.split(" ")), RaftCache.metrics, (_, text) =>
-          samplesOf(text)["can_evict"])
+          samplesOf(text)["keys_evictable"])
       expect(yield* after("SET a x EX 1000")).toBe(0)
       expect(yield* after("CONFIG SET maxmemory-policy volatile-lru")).toBe(1)
       expect(yield* after("PERSIST a")).toBe(0)

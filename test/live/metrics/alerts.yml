@@ -55,11 +55,14 @@ tests:
       - { series: 'raftcache_evicted_keys_total{instance="full"}', values: 0+9x30 }
       - { series: 'raftcache_memory_used_bytes{instance="only read"}', values: 99x30 }
       - { series: 'raftcache_memory_max_effective_bytes{instance="only read"}', values: 100x30 }
-      - { series: 'raftcache_can_evict{instance="only read"}', values: 1x30 }
-      - { series: 'raftcache_memory_used_bytes{instance="noeviction"}', values: 99x30 }
-      - { series: 'raftcache_memory_max_effective_bytes{instance="noeviction"}', values: 100x30 }
-      - { series: 'raftcache_can_evict{instance="noeviction"}', values: 0x30 }
-      - { series: 'raftcache_can_evict{instance="refusing"}', values: 1x30 }
+      - { series: 'raftcache_keys{instance="only read"}', values: 200x30 }
+      - { series: 'raftcache_keys_evictable{instance="only read"}', values: 200x30 }
+      - { series: 'raftcache_memory_used_bytes{instance="one TTL"}', values: 99x30 }
+      - { series: 'raftcache_memory_max_effective_bytes{instance="one TTL"}', values: 100x30 }
+      - { series: 'raftcache_keys{instance="one TTL"}', values: 200x30 }
+      - { series: 'raftcache_keys_evictable{instance="one TTL"}', values: 1x30 }
+      - { series: 'raftcache_keys{instance="refusing"}', values: 200x30 }
+      - { series: 'raftcache_keys_evictable{instance="refusing"}', values: 200x30 }
       - { series: 'raftcache_out_of_memory{instance="refusing"}', values: 1x30 }
       - { series: 'raftcache_disk_wait_seconds{instance="healthy"}', values: 0.1x30 }
       - { series: 'raftcache_disk_wait_seconds{instance="sick"}', values: 9x30 }
@@ -77,8 +80,8 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples:
-          # These two lack raftcache_can_evict, like nodes of 0.8.0.
+          # These two lack raftcache_keys_evictable, like nodes of 0.8.0.
           - { labels: '{instance="sick"}', value: 16 }
           - { labels: '{instance="full"}', value: 1 }
-          - { labels: '{instance="noeviction"}', value: 1 }
+          - { labels: '{instance="one TTL"}', value: 1 }
           - { labels: '{instance="refusing"}', value: 1 }
