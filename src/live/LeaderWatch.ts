@@ -66,7 +66,8 @@ export const layer = (electionTimeoutMillis: number): Layer.Layer<never, never, 
       waitedMillis += POLL_MILLIS
       return waitedMillis === FIRST_START_MILLIS
         ? Effect.logWarning(
-          `${why}. Until then, features such as lists, scripts and connect() are refused`
+          `${why}. Until then, features such as lists, scripts and connect() fail. ` +
+            "If the cluster is not new, remove nothing, and see docs/operations.md#a-lost-data-folder"
         )
         : Effect.void
     }

@@ -110,6 +110,12 @@ it("the survivor's volume is kept, or can be bound again if the user may not rea
   await site.expectEverywhere("hello", [0])
 })
 
+it("the recipe leaves a healthy cluster alone", async () => {
+  const site = await install("topology.kubernetes.io/zone")
+  await expect(site.run("SURVIVOR=0", recipe)).rejects.toThrow(/timed out/)
+  expect(site.countCalls("patch statefulset")).toBe(0)
+})
+
 it("one of several survivors is not retired from a StatefulSet of one pod", async () => {
   const site = await install("local.test/node")
   await shrinkWithoutPod0(site)
