@@ -67,7 +67,7 @@ export const layer = (electionTimeoutMillis: number): Layer.Layer<never, never, 
       return waitedMillis === FIRST_START_MILLIS
         ? Effect.logWarning(
           `${why}. Until then, features such as lists, scripts and connect() fail. ` +
-            "If the cluster is not new, remove nothing, and see docs/operations.md#a-lost-data-folder"
+            "If the cluster is not new, remove nothing: see docs/operations.md#a-lost-data-folder"
         )
         : Effect.void
     }
