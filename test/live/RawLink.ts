@@ -76,8 +76,9 @@ export class RawLink {
   }
 
   /** A request for the next write of this client. */
-  once(inner: Command.Command): Asked {
-    const [client, sequence, command] = [this.client, ++this.#sequence, Command.encode(inner)]
+  once(inner: Command.Command | Uint8Array): Asked {
+    const [client, sequence] = [this.client, ++this.#sequence]
+    const command = "_tag" in inner ? Command.encode(inner) : inner
     const once = { _tag: "Once", client, secret: SECRET, sequence, answered: 0, command } as const
     return { _tag: "Submit", command: Command.encode(once) }
   }

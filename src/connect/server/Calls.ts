@@ -26,7 +26,7 @@ export const of = (asked: Asked): Command.Calls => {
     case "Track":
       return ofQuery({ ...asked, _tag: "Fetch" })
     case "Command":
-      return [asked.words]
+      return asked.words.length === 0 ? [] : [asked.words]
     case "Subscribe":
       return [Command.words("SUBSCRIBE", asked.channel)]
     default:
