@@ -3,15 +3,14 @@
  * every client is the user "default" and needs no password, as in a Redis without passwords. If
  * there are users, every client must authenticate.
  *
- * Passwords are verified one at a time, because scrypt runs in the same small thread pool as writes
- * to the log. Once a password has been verified, it is recognized by its HMAC under a key of this
- * process, so that a thousand clients that reconnect at once wait for one scrypt computation and
- * not for a thousand.
+ * Once a password has been verified, it is recognized by its HMAC under a key of this process, so
+ * that later logins wait for no scrypt computation.
  */
 import { Effect } from "effect"
 import * as Crypto from "node:crypto"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import * as SystemTime from "../../live/SystemTime.js"
+import { PasswordChecks } from "./PasswordChecks.js"
 import * as PasswordHash from "./PasswordHash.js"
 
 export const DEFAULT_USER = "default"
@@ -68,33 +67,24 @@ export const make = (hashes: Hashes): Effect.Effect<Users> =>
  */
 const withPasswords = (hashes: Hashes, dummyHash: PasswordHash.PasswordHash): Users => {
   const key = Crypto.randomBytes(HMAC_KEY_BYTES)
+  const digestOf = (data: string | Uint8Array) =>
+    Crypto.createHmac("sha256", key).update(data).digest()
   const known = new Map<string, Uint8Array>()
-  const waiting: Array<() => void> = []
-
-  const next = (): void => waiting[0]?.()
-
-  const isKnown = (name: string, digest: Uint8Array): boolean => {
-    const right = known.get(name)
-    return right !== undefined && Crypto.timingSafeEqual(right, digest)
-  }
+  const checks = new PasswordChecks(SystemTime.soon)
 
   const verify: Users["verify"] = (name, password, done, signal) => {
-    const digest = Crypto.createHmac("sha256", key).update(password).digest()
-    if (isKnown(name, digest)) return SystemTime.soon(() => done(true))
-    const finish = (isCorrect: boolean): void => {
-      if (isCorrect) known.set(name, digest)
-      done(isCorrect)
-      waiting.shift()
-      next()
-    }
-    // Check again, because another client may have sent the same password while this one waited.
-    const begin = () =>
-      isKnown(name, digest)
-        ? SystemTime.soon(() => finish(true))
-        : signal?.aborted === true
-        ? SystemTime.soon(() => finish(false))
-        : PasswordHash.verify(password, hashes.get(name) ?? dummyHash, finish)
-    if (waiting.push(begin) === 1) next()
+    const [digest, right] = [digestOf(password), known.get(name)]
+    if (right && Crypto.timingSafeEqual(right, digest)) return SystemTime.soon(() => done(true))
+    checks.add(
+      digestOf(name).toString("hex"),
+      digest.toString("hex"),
+      { done, signal },
+      (finish) =>
+        PasswordHash.verify(password, hashes.get(name) ?? dummyHash, (isCorrect) => {
+          if (isCorrect) known.set(name, digest)
+          finish(isCorrect)
+        })
+    )
   }
   return { initial: undefined, names: [...hashes.keys()].sort(), verify }
 }

@@ -75,6 +75,32 @@ describe("users", () => {
       computed.mockRestore()
     }))
 
+  it.effect("need one hash computation for many clients with the same outdated password", () =>
+    Effect.gen(function*() {
+      const users = yield* Users.make(new Map([["ann", yield* PasswordHash.make(bytes("a"))]]))
+      using computed = vi.spyOn(PasswordHash, "verify")
+      const clients = Array.from({ length: 20 }, () => verify(users, "ann", "old"))
+      expect(yield* Effect.all(clients, { concurrency: "unbounded" })).not.toContain(true)
+      expect(computed).toHaveBeenCalledOnce()
+    }))
+
+  it.effect.each(["ann", "nobody"])(
+    "take turns with %s, whose clients that have left use no turn",
+    (name) =>
+      Effect.gen(function*() {
+        const hash = yield* PasswordHash.make(bytes("right"))
+        const users = yield* Users.make(new Map([["ann", hash], ["bob", hash]]))
+        const order: Array<string> = []
+        const attempt = (user: string, password: string, signal?: AbortSignal) =>
+          users.verify(user, bytes(password), () => order.push(password), signal)
+        attempt(name, "left", AbortSignal.abort())
+        for (const password of "12") attempt(name, password)
+        for (const password of ["wrong", "right"]) attempt("bob", password)
+        yield* verify(users, name, "last")
+        expect(order).toEqual(["left", "1", "wrong", "2", "right"])
+      })
+  )
+
   it.effect("need no hash computation for a client that leaves while its password waits", () =>
     Effect.gen(function*() {
       const users = yield* Users.make(new Map([["ann", yield* PasswordHash.make(bytes("a"))]]))
