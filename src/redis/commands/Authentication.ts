@@ -38,19 +38,26 @@ interface Credentials {
 }
 
 /**
- * Sets the user of the client, or counts the failure. ACL LOAD may have removed the user while the
+ * Sets the user of the client, or reports the failure. ACL LOAD may have removed the user while the
  * password was verified.
  */
 const logIn = (
   isCorrect: boolean,
   { name }: Credentials,
   client: Client,
-  { totals, users }: Server
+  { totals, users, warn }: Server
 ): boolean => {
-  const isAdmitted = isCorrect && mayLogIn(users, name)
-  if (isAdmitted) Login.setUser(client, name, users, client)
-  else totals.deniedPasswords++
-  return isAdmitted
+  if (isCorrect && mayLogIn(users, name)) {
+    Login.setUser(client, name, users, client)
+    return true
+  }
+  totals.deniedPasswords++
+  // An unknown name may be a password in the wrong place.
+  const isKnown = name === DEFAULT_USER || users.names.includes(name)
+  const login = `login as ${isKnown ? `the user ${name}` : "an unknown user"}`
+  const advice = "Check that client's password, and that its user exists and is on"
+  warn(`refused a ${login} from ${client.address()}. ${advice}`, login)
+  return false
 }
 
 const authenticate: Task["begin"] = (words, client, server, done, signal) => {

@@ -96,7 +96,8 @@ export interface Server {
   /** The metrics of the node, for INFO. */
   readonly nodeMetrics: () => Bound
   readonly system: System
-  readonly warn: (message: string) => void
+  /** Warnings with the same `reason` are logged at a limited rate. Reasons must be few. */
+  readonly warn: (message: string, reason?: string) => void
   /** Logs advice for the operator, each message only once. */
   readonly advise: (message: string) => void
   readonly slowLog: SlowLog

@@ -175,8 +175,9 @@ const settingsOf = (
 
 const logsOf = (fork: (effect: Effect.Effect<void>) => void): Pick<Server, "advise" | "warn"> => {
   const advised = new Set<string>()
+  const limited = warningOf(fork)
   return {
-    warn: (message) => fork(Effect.logWarning(message)),
+    warn: (message, reason) => reason ? limited(reason, message) : fork(Effect.logWarning(message)),
     advise: (message) => {
       if (!advised.has(message)) fork(Effect.logInfo(message))
       advised.add(message)
