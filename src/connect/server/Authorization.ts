@@ -36,7 +36,9 @@ const toUseLease = (rights: Rights, access: Permissions.Access, name: string | u
 export const toRead = (rights: Rights, query: Query): Refusal => {
   switch (query._tag) {
     case "Fetch":
-      return toRun(rights, "get") ?? toAccess(rights, "read", query.keys) ??
+      // `ready` fetches no keys.
+      return (query.keys.length === 0 ? undefined : toRun(rights, "get")) ??
+        toAccess(rights, "read", query.keys) ??
         toUseLease(rights, "none", query.lease?.name)
     case "Scan":
       return toRun(rights, "scan")
