@@ -198,6 +198,9 @@ const makeHandles = (folder: string, log: DiskThread.Calls) =>
     return { onHandle, release }
   })
 
+/** The log and the snapshots have all keys and values in plain text. */
+const FOLDER_MODE = 0o700
+
 /**
  * Creates the folder durably. A folder is durable once its parent is synced, so the parents of all
  * folders that were created on the way are synced, too.
@@ -205,17 +208,23 @@ const makeHandles = (folder: string, log: DiskThread.Calls) =>
 const makeFolder = (folder: string): Effect.Effect<void, DiskError> =>
   Effect.gen(function*() {
     let made = folder
-    const mkdir = (recursive: boolean) =>
-      attempt<string | undefined>("open", folder, (done) =>
-        FileSystem.mkdir(folder, { recursive }, done))
+    const mkdir = (path: string, options: FileSystem.MakeDirectoryOptions) =>
+      attempt<string | undefined>("open", folder, (done) => FileSystem.mkdir(path, options, done))
+    // The parents get the usual mode, because other programs may share them. Windows refuses to
+    // make the root of a drive, even though it exists.
+    const parent = Path.dirname(folder)
+    const both = Effect.gen(function*() {
+      const isRoot = parent === Path.dirname(parent)
+      const above = isRoot ? undefined : yield* mkdir(parent, { recursive: true })
+      const own = yield* mkdir(folder, { recursive: true, mode: FOLDER_MODE })
+      return above ?? own
+    })
     // If a recursive `mkdir` fails with `NotFound`, try a plain one: on a read-only disk, only the
     // non-recursive call reports the real cause.
     const topmost = yield* Effect.catchIf(
-      mkdir(true),
-      ({ reason }) =>
-        reason === "NotFound",
-      () =>
-        Effect.as(mkdir(false), folder)
+      both,
+      ({ reason }) => reason === "NotFound",
+      () => Effect.as(mkdir(folder, { mode: FOLDER_MODE }), folder)
     )
     while (topmost !== undefined && made.length >= topmost.length) {
       made = Path.dirname(made)

@@ -31,6 +31,26 @@ const using = <A, E>(folder: string, use: (disk: Disk["Type"]) => Effect.Effect<
 const isRoot = process.getuid?.() === 0
 
 describe("a folder on disk", () => {
+  it.scoped.skipIf(process.platform === "win32")(
+    "is private if it is new, unlike its parents",
+    () =>
+      Effect.gen(function*() {
+        const root = yield* temporaryFolder
+        const modeOf = (name: string) => statSync(Path.join(root, name)).mode & 0o777
+        yield* Effect.promise(() => FileSystem.mkdir(Path.join(root, "old")))
+        const usual = modeOf("old")
+        for (const name of ["old", "a/b/new"]) {
+          yield* using(Path.join(root, name), () => Effect.void)
+        }
+        assert.deepStrictEqual(["old", "a", "a/b", "a/b/new"].map(modeOf), [
+          usual,
+          usual,
+          usual,
+          0o700
+        ])
+      })
+  )
+
   it.scoped("is created if it does not exist, as are its parent folders", () =>
     Effect.gen(function*() {
       const folder = Path.join(yield* temporaryFolder, "a", "b", "c")
