@@ -40,6 +40,18 @@ export interface TlsSettings<S = string> {
   readonly crl?: Pem | ReadonlyArray<Pem> | undefined
 }
 
+/** TLS settings of a server. Beside `caFile`, the first three are ignored, with a warning. */
+export interface TlsServerSettings<S = string> extends TlsSettings<S> {
+  /** The CAs of clients. Unlike `caFile`, this option alone demands no certificate. */
+  readonly ca?: Pem | ReadonlyArray<Pem> | undefined
+  /** Demands a certificate from a CA in `ca`. Public CAs are never trusted. */
+  readonly requestCert?: boolean | undefined
+  /** If false, all clients are served despite `requestCert`. Default true. */
+  readonly rejectUnauthorized?: boolean | undefined
+  /** Lists of revoked certificates, or the paths of their files. */
+  readonly crl?: Pem | ReadonlyArray<Pem> | undefined
+}
+
 /** TLS settings of the side that opens the connection. */
 export interface TlsClientSettings<S = string> extends TlsSettings<S> {
   /** The name that the certificates of all nodes must have. Default: the host of each address. */

@@ -27,6 +27,8 @@ export interface Authority {
   readonly caFile: string
   /** A certificate for servers and clients, in files that are named after `name`. */
   readonly issue: (name: string, subject?: Subject) => Pair
+  /** Returns the path of a revocation list that has only this certificate. */
+  readonly revoke: (pair: Pair) => string
 }
 
 const newKey = (): string | Buffer =>
@@ -68,6 +70,15 @@ export const authority = (folder: string, title = "ca"): Authority => {
   make(title, 3650, "basicConstraints=critical,CA:TRUE", ["-signkey", own.keyFile])
   return {
     caFile: own.certFile,
+    revoke: ({ certFile }) => {
+      const [config, index, list] = [`${certFile}.cnf`, `${certFile}.index`, `${certFile}.crl`]
+      writeFileSync(index, "")
+      writeFileSync(config, `[ca]\ndefault_ca=own\n[own]\ndatabase=${index}\ndefault_md=sha256\n`)
+      const ca = ["ca", "-config", config, "-cert", own.certFile, "-keyfile", own.keyFile]
+      openssl([...ca, "-revoke", certFile])
+      openssl([...ca, "-gencrl", "-crldays", "30", "-out", list])
+      return list
+    },
     issue: (name, { days = 30, names = "IP:127.0.0.1,DNS:localhost" } = {}) =>
       make(name, days, `subjectAltName=${names}`, ["-CA", own.certFile, "-CAkey", own.keyFile])
   }

@@ -48,6 +48,10 @@ export interface Contents {
 /** Maximum size of a file. The authorities that an operating system trusts take a fifth of it. */
 export const FILE_LIMIT_BYTES = 1024 * 1024
 
+const CRL_LIMIT_BYTES = 16 * FILE_LIMIT_BYTES
+
+const CRL = /-----BEGIN X509 CRL-----[^-]*(?:-----END X509 CRL-----)?/g
+
 const CERTIFICATE = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z ]+-----)?/g
 
 const BOUNDARY = /-----(BEGIN|END) [A-Z0-9 ]+-----/g
@@ -57,13 +61,30 @@ const tidy = (text: string): string =>
   text.replace(BOUNDARY, "\n$&\n").split(/[\r\n]/).map((line) => line.trim())
     .filter((line) => line !== "").join("\n") + "\n"
 
-const textOf = (what: string, path: string | undefined, text: string | undefined) =>
+/** An option of Node.js may be a text, its bytes, or a list of them. Bytes become texts. */
+export const itemsOf = (given: unknown): ReadonlyArray<unknown> =>
+  [given].flat().map((each) =>
+    ArrayBuffer.isView(each) ? new TextDecoder().decode(each as Uint8Array) : each
+  )
+
+export const isPem = (item: unknown): item is string =>
+  typeof item === "string" && item.includes("-----BEGIN")
+
+const pathsIn = (crl: unknown): ReadonlyArray<string> =>
+  [crl].flat().filter((each): each is string => typeof each === "string" && !isPem(each))
+
+const textOf = (
+  what: string,
+  path: string | undefined,
+  text: string | undefined,
+  limitBytes = FILE_LIMIT_BYTES
+) =>
   Effect.tryPromise({
     try: async (): Promise<string | undefined> => {
       if (path === undefined) return text === undefined ? undefined : tidy(text)
       if (text !== undefined) throw new Error("give either the file or its contents, not both")
       if (/-----BEGIN|\n/.test(path)) throw new Error("give the path of the file, not its contents")
-      return tidy(await InputFile.readText(path, FILE_LIMIT_BYTES))
+      return tidy(await InputFile.readText(path, limitBytes))
     },
     catch: (cause) => `cannot read the ${what}: ${(cause as Error).message}`
   })
@@ -148,10 +169,36 @@ export const read = (files: Given): Effect.Effect<Contents, string> =>
     return { context, expiresAtMillis: yield* checkPair(files, cert, key) }
   })
 
+/** Returns each list in the option `crl` by itself, because Node.js reads only one of a text. */
+export const readRevocations = (crl: unknown): Effect.Effect<Array<string>, string> =>
+  Effect.gen(function*() {
+    const lists: Array<string> = []
+    for (const item of itemsOf(crl || [])) {
+      const path = pathsIn(crl).find((each) => each === item)
+      const text = yield* textOf(
+        "file in tls.crl",
+        path,
+        isPem(item) ? item : undefined,
+        CRL_LIMIT_BYTES
+      )
+      const found = text?.match(CRL)
+      if (!found || !isUsable({ crl: found })) {
+        return yield* Effect.fail(
+          `${path ?? "tls.crl"} is not a complete revocation list. Use PEM, with "BEGIN X509 CRL"`
+        )
+      }
+      lists.push(...found)
+    }
+    return lists
+  })
+
 /** A text that changes when one of the files is written or replaced. It costs less than `read`. */
-export const versionOf = ({ caFile, certFile, keyFile }: Files): Effect.Effect<string> =>
+export const versionOf = (
+  { caFile, certFile, crl, keyFile }: Files & Pick<Given, "crl">
+): Effect.Effect<string> =>
   Effect.promise(async () => {
-    const versions = [caFile, certFile, keyFile].filter((path) => path !== undefined).map((path) =>
+    const paths = [caFile, certFile, keyFile, ...pathsIn(crl)].filter((path) => path !== undefined)
+    const versions = paths.map((path) =>
       stat(path).then(({ ctimeMs, ino, size }) => `${ino} ${ctimeMs} ${size}`, () => "missing")
     )
     return (await Promise.all(versions)).join()

@@ -2,16 +2,21 @@
  * The options and flags of TLS at Redis ports. The rows are like those of options/OptionTable.ts.
  */
 import { Either, Predicate } from "effect"
-import type { TlsClientSettings, TlsSettings, TlsVersion } from "../../api/Tls.js"
+import type {
+  TlsClientSettings,
+  TlsServerSettings,
+  TlsSettings,
+  TlsVersion
+} from "../../api/Tls.js"
 import * as Flag from "../options/Flag.js"
 import { group } from "../options/OptionCheck.js"
 import type { Kind, Row, Table } from "../options/OptionCheck.js"
 import * as Kinds from "../options/OptionKinds.js"
-import { CONTEXT_SETTINGS, isUsable } from "./TlsFiles.js"
+import { CONTEXT_SETTINGS, isPem, isUsable, itemsOf } from "./TlsFiles.js"
 import type { Files, Given } from "./TlsFiles.js"
 
 /** TLS of the server for Redis clients. The files are read again when they change. */
-export interface ServerTls<S = string> extends Files, TlsSettings<S> {
+export interface ServerTls<S = string> extends Files, TlsServerSettings<S> {
   readonly certFile: string
   readonly keyFile: string
   /**
@@ -49,11 +54,8 @@ const pem: Row<string> = {
   ifWrong: "refuse",
   kind: {
     parse: (given, { name }) => {
-      const text = [given].flat()
-        .map((each) =>
-          ArrayBuffer.isView(each) ? new TextDecoder().decode(each as Uint8Array) : each
-        )
-      return text.every((each) => typeof each === "string" && each.includes("-----BEGIN"))
+      const text = itemsOf(given)
+      return text.every(isPem)
         ? Either.right(text.join("\n"))
         : Either.left(`${name} is not a text in the PEM format. For a path, use ${name}File`)
     }
@@ -137,6 +139,11 @@ export const server: Table<ServerTls> = {
     caFile: "CA certificates for verifying client certificates (mTLS) and the server in --join"
   }),
   ...settings,
+  // redis/tls/ClientChecks.ts checks these. A wrong one may neither be ignored nor stop the node.
+  ca: setting(Kinds.unchecked()),
+  crl: setting(Kinds.unchecked()),
+  requestCert: setting(Kinds.unchecked()),
+  rejectUnauthorized: setting(Kinds.unchecked()),
   authClients: {
     kind: Kinds.choice(["yes", "no", "optional"]),
     ifWrong: "refuse",

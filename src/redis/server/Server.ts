@@ -101,6 +101,7 @@ const make = (
   Effect.gen(function*() {
     if (!isSafe(options)) return yield* unprotected(options)
     const tls = options.tls && (yield* Effect.mapError(ClientTls.make(options.tls), wrongOption))
+    if (options.tls && tls === undefined) return { host: options.host, port: options.port }
     const connectionsLimit = yield* OpenFiles.limitClients(options.connectionsLimit)
     const draw = (): number => randomInt(HashOrderedMap.PLACES)
     const fullness = HeapLimit.fullness((yield* LocalStore).shares)

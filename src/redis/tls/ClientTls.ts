@@ -2,13 +2,15 @@
  * TLS at the port for Redis clients. It is the same port as without TLS, because a node announces
  * one address. Certificates are replaced while the server runs; open connections are not affected.
  */
-import { Effect, Option } from "effect"
+import { Effect, Option, Struct } from "effect"
+import { logWarnings } from "../../live/NodeOptions.js"
 import * as SystemTime from "../../live/SystemTime.js"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
 import type { ServerTls } from "../../live/tls/TlsOptions.js"
 import type * as Transport from "../../live/Transport.js"
 import type { Acceptor } from "../../service/Socket.js"
 import { ClearClients } from "./ClearClients.js"
+import * as ClientChecks from "./ClientChecks.js"
 
 /** How often the server looks whether the files have changed. */
 export const CHECK_MILLIS = 2_000
@@ -19,9 +21,6 @@ export const HANDSHAKE_MILLIS = 10_000
 /** Handshakes beyond the limit of clients, so that a client can be told that there is no room. */
 const SPARE_HANDSHAKES = 8
 
-const authClientsOf = ({ authClients, caFile }: ServerTls) =>
-  authClients ?? (caFile === undefined ? "no" : "yes")
-
 /** Reads the files, and checks that the options fit together. Fails with an error message. */
 export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents, string> => {
   if (tls.certFile === undefined || tls.keyFile === undefined) {
@@ -30,11 +29,20 @@ export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents, string> =
     )
   }
   // Node.js would accept every client that has a certificate from a public authority.
-  if (tls.caFile === undefined && authClientsOf(tls) !== "no") {
+  if ((tls.caFile ?? tls.ca) === undefined && (tls.authClients ?? "no") !== "no") {
     return Effect.fail("to verify clients, TLS needs their CA certificate (--tls-ca, caFile)")
   }
-  return TlsFiles.read(tls)
+  return TlsFiles.read(Struct.omit(tls, "ca", "crl"))
 }
+
+const withChecks = (
+  tls: ServerTls,
+  contents: TlsFiles.Contents
+): Effect.Effect<TlsFiles.Contents, string> =>
+  Effect.map(
+    ClientChecks.read(tls),
+    (checks) => ({ ...contents, context: { ...contents.context, ...checks } })
+  )
 
 const hasExpired = ({ expiresAtMillis }: TlsFiles.Contents): boolean =>
   expiresAtMillis <= SystemTime.nowMillis()
@@ -61,7 +69,7 @@ export class ClientTls {
   }
 
   listenOptions({ accept, room, warning }: Acceptor): Transport.ListenTls {
-    const authClients = authClientsOf(this.#options)
+    const authClients = ClientChecks.modeOf(this.#options)
     const unwanted = new ClearClients()
     return {
       options: {
@@ -95,7 +103,7 @@ export class ClientTls {
 
   #replace(listener: Transport.Listener): Effect.Effect<void, string> {
     return Effect.gen(this, function*() {
-      const contents = yield* read(this.#options)
+      const contents = yield* withChecks(this.#options, yield* read(this.#options))
       const isSame = JSON.stringify(contents) === JSON.stringify(this.#inUse)
       if (!isSame && hasExpired(contents) && !hasExpired(this.#inUse)) {
         return yield* Effect.fail(`${this.#options.certFile} expired at ${endOf(contents)}`)
@@ -117,8 +125,11 @@ export class ClientTls {
   }
 }
 
-/** An expired certificate is only logged: the cluster needs the node, also without clients. */
-export const make = (options: ServerTls): Effect.Effect<ClientTls, string> =>
+/**
+ * The cluster needs the node, also without clients. So an expired certificate is only logged. So is
+ * an unusable option for checking clients, but then the result is undefined: serve no client.
+ */
+export const make = (options: ServerTls): Effect.Effect<ClientTls | undefined, string> =>
   Effect.gen(function*() {
     const contents = yield* read(options)
     if (hasExpired(contents)) {
@@ -127,5 +138,11 @@ export const make = (options: ServerTls): Effect.Effect<ClientTls, string> =>
           "refuse it. Replace the file"
       )
     }
-    return new ClientTls(options, contents)
+    yield* logWarnings({ warnings: ClientChecks.warningsOf(options) })
+    const checked = yield* Effect.either(withChecks(options, contents))
+    if (checked._tag === "Right") return new ClientTls(options, checked.right)
+    yield* Effect.logError(
+      `this node serves no Redis clients: ${checked.left}. Correct the option, and restart the node`
+    )
+    return undefined
   })

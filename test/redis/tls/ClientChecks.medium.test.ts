@@ -1,0 +1,151 @@
+/** The options of Node.js with which an embedded server checks the certificates of clients. */
+import { Effect, Layer, Logger, ManagedRuntime } from "effect"
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest"
+import { RaftCache, RedisServer } from "../../../src/index.js"
+import * as RedisClient from "../../../src/live/RedisClient.js"
+import { open } from "../../../src/promise/index.js"
+import type { TlsOptions } from "../../../src/promise/OpenOptions.js"
+import * as Certificates from "../../live/Certificates.js"
+import { cleanUp, freePorts, temporaryFolder } from "../../process/Cluster.js"
+
+const host = "127.0.0.1"
+
+const makeFiles = () => {
+  const folder = temporaryFolder()
+  const { caFile, issue, revoke } = Certificates.authority(folder)
+  const other = Certificates.authority(folder, "other")
+  const clients = {
+    trusted: issue("trusted"),
+    revoked: issue("revoked"),
+    none: {},
+    foreign: other.issue("foreign")
+  }
+  const [crl, both] = [revoke(clients.revoked), join(folder, "both.crl")]
+  writeFileSync(
+    both,
+    Buffer.concat([other.revoke(clients.foreign), crl].map((path) => readFileSync(path)))
+  )
+  return { both, ca: readFileSync(caFile), caFile, clients, crl, revoke, server: issue("node") }
+}
+
+type Files = ReturnType<typeof makeFiles>
+
+type Start = (
+  redis: { port: number; tls: TlsOptions },
+  log: (level: string, text: string) => void
+) => Promise<void>
+
+const ENTRANCES: Record<string, Start> = {
+  "open": async (redis, log) => {
+    const peers = `n1=${host}:${await freePorts(1)}`
+    const cache = await open({ id: "n1", peers, data: temporaryFolder(), redis, log })
+    onTestFinished(() => cache.close())
+  },
+  "RedisServer.layer": async (redis, log) => {
+    const logger = Logger.make(({ logLevel, message }) =>
+      log(logLevel.label.toLowerCase(), `${message}`)
+    )
+    const runtime = RedisServer.layer({ host, ...redis }).pipe(
+      Layer.provide(RaftCache.layerMemory),
+      Layer.provide(Logger.replace(Logger.defaultLogger, logger)),
+      ManagedRuntime.make
+    )
+    onTestFinished(() => runtime.dispose())
+    await runtime.runtime()
+  }
+}
+
+const [ALL, SIGNED] = ["trusted revoked none foreign", "trusted revoked"]
+const [SILENT, UNUSABLE] = [/^$/, /^error this node serves no Redis clients/]
+
+describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entrance) => {
+  let files: Files
+  beforeAll(() => void (files = makeFiles()))
+  afterAll(cleanUp)
+
+  const start = async (settings: object) => {
+    const [port = 0] = await freePorts(1)
+    const lines: Array<string> = []
+    await ENTRANCES[entrance]!({ port, tls: { ...files.server, ...settings } }, (level, text) => {
+      if (level !== "info" && /tls|Redis clients/.test(text)) lines.push(`${level} ${text}`)
+    })
+    const served = () =>
+      Effect.filter(
+        Object.entries(files.clients),
+        ([, pair]) =>
+          Effect.isSuccess(
+            RedisClient.ask({ host, port, tls: { caFile: files.caFile, ...pair } }, ["PING"])
+          )
+      ).pipe(Effect.map((all) => all.map(([name]) => name).join(" ")), Effect.runPromise)
+    return { log: lines.join("\n"), served }
+  }
+
+  it.each<[string, (files: Files) => object, string, RegExp]>([
+    [
+      "the usual three",
+      ({ ca }) => ({ ca, requestCert: true, rejectUnauthorized: true }),
+      SIGNED,
+      SILENT
+    ],
+    ["requestCert and a list", ({ ca }) => ({ ca: [`${ca}`], requestCert: true }), SIGNED, SILENT],
+    ["ca and authClients", ({ ca }) => ({ ca, authClients: "optional" }), `${SIGNED} none`, SILENT],
+    ["ca alone", ({ ca }) => ({ ca }), ALL, /^warn .*clients need no certificate/],
+    [
+      "no rejection",
+      ({ ca }) => ({ ca, requestCert: true, rejectUnauthorized: false }),
+      ALL,
+      /^warn/
+    ],
+    [
+      "caFile and the three",
+      ({ caFile }) => ({ caFile, ca: 1, requestCert: false, rejectUnauthorized: false }),
+      SIGNED,
+      /^(warn .* because caFile is set\n?){3}$/
+    ],
+    ["no authority", () => ({ requestCert: true }), "", UNUSABLE],
+    ["an empty list of authorities", () => ({ ca: [], requestCert: true }), "", UNUSABLE],
+    ["a path as ca", ({ caFile }) => ({ ca: caFile, requestCert: true }), "", UNUSABLE],
+    ["half a ca", ({ ca }) => ({ ca: ca.subarray(0, 200), requestCert: true }), "", UNUSABLE],
+    [
+      "the bytes of a crl",
+      ({ caFile, crl }) => ({ caFile, crl: readFileSync(crl) }),
+      "trusted",
+      SILENT
+    ],
+    ["the path of a crl", ({ ca, crl }) => ({ ca, requestCert: true, crl }), "trusted", SILENT],
+    ["two lists in one file", ({ both, caFile }) => ({ caFile, crl: both }), "trusted", SILENT],
+    ["a missing crl", ({ caFile, crl }) => ({ caFile, crl: [crl, `${crl}.not`] }), "", UNUSABLE],
+    ["a certificate as crl", ({ caFile }) => ({ caFile, crl: caFile }), "", UNUSABLE],
+    [
+      "half a crl",
+      ({ caFile, crl }) => ({ caFile, crl: readFileSync(crl).subarray(0, 99) }),
+      "",
+      UNUSABLE
+    ],
+    ["a number as crl", ({ caFile }) => ({ caFile, crl: 7 }), "", UNUSABLE],
+    ["a crl that checks nobody", () => ({ crl: "missing" }), ALL, /^warn .*crl is ignored/]
+  ])(
+    "starts with %s, and serves only the intended clients",
+    async (_, settings, clients, logged) => {
+      const { log, served } = await start(settings(files))
+      expect([await served(), log]).toEqual([clients, expect.stringMatching(logged)])
+    }
+  )
+
+  it("reads the file of a crl again whenever it changes", async () => {
+    const crl = join(temporaryFolder(), "current.crl")
+    copyFileSync(files.crl, crl)
+    const { served } = await start({ caFile: files.caFile, crl })
+    for (
+      const [pair, left] of [[files.clients.trusted, "revoked"], [
+        files.clients.revoked,
+        "trusted"
+      ]] as const
+    ) {
+      copyFileSync(files.revoke(pair), crl)
+      await expect.poll(served, { timeout: 60_000, interval: 250 }).toBe(left)
+    }
+  })
+})
