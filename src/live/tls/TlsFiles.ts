@@ -48,8 +48,6 @@ export interface Contents {
 /** Maximum size of a file. The authorities that an operating system trusts take a fifth of it. */
 export const FILE_LIMIT_BYTES = 1024 * 1024
 
-const CRL_LIMIT_BYTES = 16 * FILE_LIMIT_BYTES
-
 const CRL = /-----BEGIN X509 CRL-----[^-]*(?:-----END X509 CRL-----)?/g
 
 const CERTIFICATE = /-----BEGIN (?:TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z ]+-----)?/g
@@ -73,18 +71,13 @@ export const isPem = (item: unknown): item is string =>
 const pathsIn = (crl: unknown): ReadonlyArray<string> =>
   [crl].flat().filter((each): each is string => typeof each === "string" && !isPem(each))
 
-const textOf = (
-  what: string,
-  path: string | undefined,
-  text: string | undefined,
-  limitBytes = FILE_LIMIT_BYTES
-) =>
+const textOf = (what: string, path: string | undefined, text: string | undefined) =>
   Effect.tryPromise({
     try: async (): Promise<string | undefined> => {
       if (path === undefined) return text === undefined ? undefined : tidy(text)
       if (text !== undefined) throw new Error("give either the file or its contents, not both")
       if (/-----BEGIN|\n/.test(path)) throw new Error("give the path of the file, not its contents")
-      return tidy(await InputFile.readText(path, limitBytes))
+      return tidy(await InputFile.readText(path, FILE_LIMIT_BYTES))
     },
     catch: (cause) => `cannot read the ${what}: ${(cause as Error).message}`
   })
@@ -175,12 +168,7 @@ export const readRevocations = (crl: unknown): Effect.Effect<Array<string>, stri
     const lists: Array<string> = []
     for (const item of itemsOf(crl || [])) {
       const path = pathsIn(crl).find((each) => each === item)
-      const text = yield* textOf(
-        "file in tls.crl",
-        path,
-        isPem(item) ? item : undefined,
-        CRL_LIMIT_BYTES
-      )
+      const text = yield* textOf("file in tls.crl", path, isPem(item) ? item : undefined)
       const found = text?.match(CRL)
       if (!found || !isUsable({ crl: found })) {
         return yield* Effect.fail(

@@ -16,7 +16,7 @@ export const warningsOf = (tls: ServerTls): ReadonlyArray<string> => {
     names.filter((name) => tls[name] !== undefined)
       .map((name) => `the option tls.${name} is ignored, because ${why}`)
   const unchecked = "clients need no certificate. To demand one, give only caFile, or ca with " +
-    "requestCert: true"
+    "both requestCert and rejectUnauthorized set to true"
   return [
     ...tls.caFile !== undefined
       ? ignored(["ca", "requestCert", "rejectUnauthorized"], "caFile is set")
@@ -33,7 +33,7 @@ export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents["context"]
     if (modeOf(tls) === "no") return {}
     const crl = yield* TlsFiles.readRevocations(tls.crl)
     if (tls.caFile !== undefined) return { crl }
-    const texts = TlsFiles.itemsOf(tls.ca)
+    const texts = TlsFiles.itemsOf(tls.ca).filter(Boolean)
     // Without authorities, Node.js would accept every certificate from a public one.
     if (texts.length === 0 || !texts.every(TlsFiles.isPem)) {
       return yield* Effect.fail(

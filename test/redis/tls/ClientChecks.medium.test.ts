@@ -2,11 +2,11 @@
 import { Effect, Layer, Logger, ManagedRuntime } from "effect"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest"
+import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from "vitest"
 import { RaftCache, RedisServer } from "../../../src/index.js"
 import * as RedisClient from "../../../src/live/RedisClient.js"
 import { open } from "../../../src/promise/index.js"
-import type { TlsOptions } from "../../../src/promise/OpenOptions.js"
+import type { ClientOptions, TlsOptions } from "../../../src/promise/OpenOptions.js"
 import * as Certificates from "../../live/Certificates.js"
 import { cleanUp, freePorts, temporaryFolder } from "../../process/Cluster.js"
 
@@ -60,6 +60,12 @@ const ENTRANCES: Record<string, Start> = {
 const [ALL, SIGNED] = ["trusted revoked none foreign", "trusted revoked"]
 const [SILENT, UNUSABLE] = [/^$/, /^error this node serves no Redis clients/]
 
+it("the types accept what programs passed before the options had an effect", () => {
+  type Loose = Certificates.Pair & { ca: Buffer | null; requestCert: string | undefined }
+  expectTypeOf<Loose>().toExtend<TlsOptions>()
+  expectTypeOf<TlsOptions>().toExtend<ClientOptions["tls"]>()
+})
+
 describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entrance) => {
   let files: Files
   beforeAll(() => void (files = makeFiles()))
@@ -89,7 +95,12 @@ describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entr
       SIGNED,
       SILENT
     ],
-    ["requestCert and a list", ({ ca }) => ({ ca: [`${ca}`], requestCert: true }), SIGNED, SILENT],
+    [
+      "requestCert and a list",
+      ({ ca }) => ({ ca: [`${ca}`, ""], requestCert: true }),
+      SIGNED,
+      SILENT
+    ],
     ["ca and authClients", ({ ca }) => ({ ca, authClients: "optional" }), `${SIGNED} none`, SILENT],
     ["ca alone", ({ ca }) => ({ ca }), ALL, /^warn .*clients need no certificate/],
     [
