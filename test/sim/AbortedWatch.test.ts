@@ -8,15 +8,25 @@ import { application } from "../../src/sim/redis/RedisApplication.js"
 
 const TWICE = "for _ = 1, 2 do redis.call(unpack(ARGV)) end"
 
+const single = (...words: Array<string>) => Command.encodeCall(Command.words(...words))
+const script = (...words: Array<string>) => single("eval", TWICE, "0", ...words)
+const swaps = (...pairs: Array<[string, string]>) => {
+  const calls = pairs.map((pair) => Command.words("swapdb", ...pair))
+  return Command.encode({ _tag: "Transaction", watched: [], calls })
+}
+
 it.each([
-  ["accepts it after a script has swapped twice", ["eval", TWICE, "0", "swapdb", "0", "1"], []],
-  ["rejects it after another script", ["eval", TWICE, "0", "del", "other"], ["watch"]],
-  ["rejects it after a swap of other databases", ["swapdb", "1", "2"], ["watch"]]
+  ["accepts it after a script has swapped twice", script("swapdb", "0", "1"), []],
+  ["accepts it after a transaction has swapped twice", swaps(["0", "1"], ["1", "0"]), []],
+  ["rejects it after another script", script("del", "other"), ["watch"]],
+  ["rejects it after a swap of other databases", single("swapdb", "1", "2"), ["watch"]],
+  ["rejects it after a script has swapped others", script("swapdb", "1", "2"), ["watch"]],
+  ["rejects it after a transaction has swapped others", swaps(["1", "2"], ["2", "1"]), ["watch"]]
 ])("%s", (_, between, expected) => {
-  const commands = [["set", "r:a", "v"], between].map((words, at) => ({
+  const commands = [single("set", "r:a", "v"), between].map((command, at) => ({
     index: at + 1,
     featureLevel: NEWEST,
-    command: Command.encodeCall(Command.words(...words)),
+    command,
     answer: Uint8Array.of()
   }))
   const call = (kind: string, reply: string | null, committed: number) => ({

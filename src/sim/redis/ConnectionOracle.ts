@@ -208,7 +208,7 @@ export class ConnectionOracle {
     if (entry === undefined) {
       const isChanged = ({ database, earliest, key }: Watch) =>
         log.changeAfter(key, earliest, database) <= at.committed ||
-        log.hiddenChangeAfter(earliest) <= at.committed
+        log.hiddenChangeAfter(earliest, database) <= at.committed
       const mayHaveMissed = watches.length > 0 && this.#transcript.hasMetSnapshot
       if (mayHaveMissed || watches.some(isChanged)) return
       return this.#violate("watch", "the transaction is aborted, but no watched key has changed")

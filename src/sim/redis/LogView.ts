@@ -26,7 +26,19 @@ interface Span {
   readonly shown: string
 }
 
-const REPEATED_SWAP = /(eval|fcall|swapdb).*swapdb/s
+/** The databases that the entry may swap more than once. A script may repeat its arguments. */
+const swappedRepeatedly = (entry: Command.Command | undefined): ReadonlyArray<number> => {
+  if (entry?._tag !== "Call" && entry?._tag !== "Transaction") return []
+  const swapped = (entry._tag === "Call" ? [entry.words] : [...entry.calls]).flatMap((call) => {
+    const words = call.map((word) => Latin1.decode(word, 0, word.length))
+    const at = words.indexOf("swapdb")
+    const pair = at < 0 ? [] : words.slice(at + 1, at + 3).map(Number)
+    return at > 0 ? [...pair, ...pair] : pair
+  })
+  return swapped.filter((database, at) => swapped.indexOf(database) < at)
+}
+
+const REMOVAL = `expired ${RedisRequests.EXPIRING}`
 
 const idOf = (read: Words, database: number): string => `${database} ${read.join()}`
 
@@ -36,7 +48,11 @@ export class LogView {
   readonly #entries = new Map<string, Array<Entry>>()
   readonly #spans = new Map<string, Array<Span>>()
   /** The entries that may swap databases back and forth, which changes keys without a trace. */
-  readonly #swaps: Array<number> = []
+  readonly #swaps: Array<{ readonly index: number; readonly database: number }> = []
+  /** The entries that advance the time. They change a key only by letting it expire. */
+  readonly #times = new Set<number>()
+  /** The entries that have removed the expiring key from database 0, after it had expired. */
+  readonly #removals: Array<number> = []
 
   constructor(application: Application, { commands, committed }: Log) {
     const model = application.model()
@@ -59,10 +75,13 @@ export class LogView {
     for (const { answer, command, events, featureLevel, index } of commands) {
       model.apply(command, index, featureLevel)
       look(index)
-      if (REPEATED_SWAP.test(Latin1.decode(command, 0, command.length))) this.#swaps.push(index)
+      const decoded = Command.decode(command)
+      for (const database of swappedRepeatedly(decoded)) this.#swaps.push({ index, database })
+      if (decoded?._tag === "Time") this.#times.add(index)
+      if (events?.split(", ").includes(REMOVAL) === true) this.#removals.push(index)
       const tag = RedisRequests.tagIn(command)
       if (tag === undefined) continue
-      const { database = 0 } = Command.decode(command) as Command.Call | Command.Transaction
+      const { database = 0 } = decoded as Command.Call | Command.Transaction
       const entry = { index, database, reply: Replies.ofAnswer(answer) }
       this.#entries.set(tag, [...this.entriesOf(tag), entry])
       if (events?.includes(tag) === true) this.messages.push({ index, tag })
@@ -90,8 +109,16 @@ export class LogView {
   }
 
   /** The first index after `index` that may have changed keys, and restored their values. */
-  hiddenChangeAfter(index: number): number {
-    return this.#swaps.find((each) => each > index) ?? Infinity
+  hiddenChangeAfter(index: number, database: number): number {
+    return this.#swaps.find((it) => it.index > index && it.database === database)?.index ?? Infinity
+  }
+
+  /** Whether this value has expired by `index`, but is not removed yet. */
+  awaitsRemoval(key: string, value: Reply, index: number): boolean {
+    if (key !== RedisRequests.EXPIRING) return false
+    const ended = this.changeAfter(key, this.indexOf(RedisRequests.get(key), value, 0))
+    return this.#times.has(ended) && this.changeAfter(key, ended) > index &&
+      !this.#removals.some((each) => each >= ended && each <= index)
   }
 
   isAbsent(key: string, index: number, database: number): boolean {

@@ -46,6 +46,8 @@ export class PushOracle {
     this.#checkGap(index)
     for (const [key, value] of this.#cache) {
       if (this.#log.indexOf(RedisRequests.get(key), value, index) < Infinity) continue
+      // As in Redis, an expired key is invalidated when it is removed.
+      if (this.#log.awaitsRemoval(key, value, index)) continue
       const entry = `${key} is still cached as ${Replies.show(value)}`
       this.#violate("invalidated", `the reply shows index ${index}, but ${entry}`)
     }
