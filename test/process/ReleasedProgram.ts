@@ -18,14 +18,10 @@ const run = (command: string, words: ReadonlyArray<string>, cwd: string): string
 }
 
 /**
- * Returns the path of its `main.js`, in a temporary folder. A checkout without the commit skips the
- * test, except in CI: there nobody would notice. `more` are further entry points.
+ * Returns a temporary folder with the files of the commit. A checkout without the commit skips the
+ * test, except in CI: there nobody would notice.
  */
-export const build = (
-  context: TestContext,
-  commit: string,
-  ...more: ReadonlyArray<string>
-): string => {
+export const checkOut = (context: TestContext, commit: string): string => {
   const folder = temporaryFolder()
   const archive = join(folder, "source.tar")
   const why = run("git", ["archive", "--output", archive, commit], ROOT) ??
@@ -37,6 +33,16 @@ export const build = (
   }
   // These may not be the versions in its own lock file, but both programs of a test use them.
   symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"))
+  return folder
+}
+
+/** Returns the path of its `main.js`, in a temporary folder. `more` are further entry points. */
+export const build = (
+  context: TestContext,
+  commit: string,
+  ...more: ReadonlyArray<string>
+): string => {
+  const folder = checkOut(context, commit)
   // Its own build also checks the types of all modules, which takes much longer.
   buildSync({
     absWorkingDir: folder,
