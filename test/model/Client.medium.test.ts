@@ -7,12 +7,13 @@ import type { Cluster, Fault } from "../../src/testing/promise/index.js"
 import { IS_LONG } from "../Long.js"
 import { turn } from "../Turn.js"
 import { judge, outcomeOf } from "./Oracles.js"
-import { pick, play, readBack } from "./Workload.js"
+import { pick, play, playWaves, readBack } from "./Workload.js"
 import type { Round } from "./Workload.js"
 import { watchWrites } from "./WritesInvariants.js"
 
 const SEEDS = IS_LONG ? 100 : 3
 const ROUNDS_WITH_FAULTS = 40
+const ROUNDS_WITH_WAVES = 3
 const FAULTS: ReadonlyArray<ReadonlyArray<Fault>> = [
   ["disconnect", "messages", "partition"],
   ["disconnect", "crash", "pause", "disk", "clock"],
@@ -26,9 +27,9 @@ const playRounds = async (cluster: Cluster): Promise<ReadonlyArray<Round>> => {
   const start = async (requestTimeout: number) => {
     const options = { near: pick(undefined, {}), reads: pick(undefined, "lease", "local") }
     const cache = await connect({ at: cluster.url, wait: false, requestTimeout, ...options })
-    const round = (phase: Round["phase"]) => {
+    const round = (phase: Round["phase"], workload = play) => {
       rounds.push({ prefix: `${rounds.length}:`, phase, requestTimeout, calls: [] })
-      return play(cache, rounds.at(-1)!)
+      return workload(cache, rounds.at(-1)!)
     }
     return { cache, round }
   }
@@ -50,9 +51,11 @@ const playRounds = async (cluster: Cluster): Promise<ReadonlyArray<Round>> => {
   await cluster.leader()
   await cluster.on("app3", async () => {
     const { cache, round } = await start(1_000)
-    const several = (phase: Round["phase"]) => Promise.all([phase, phase, phase].map(round))
+    const several = (phase: Round["phase"]) =>
+      Promise.all([phase, phase, phase].map((it) => round(it)))
     await untilReady(cache)
     await several("healthy")
+    for (let nth = 0; nth < ROUNDS_WITH_WAVES; nth++) await round("healthy", playWaves)
     await cluster.partition("app3")
     // By this failure, the client learns that its connection is dead.
     await expect(cache.ready()).rejects.toMatchObject({ code: "Unavailable" })

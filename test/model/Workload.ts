@@ -4,6 +4,8 @@ import { HOUR, METHODS } from "./Methods.js"
 import type { Input, Method, Options } from "./Methods.js"
 
 const CALLS = 14
+/** Enough keys for several pages of a scan. */
+const PADDING = 1_500
 const TTLS = [0, HOUR, 2 * HOUR, Infinity]
 
 export interface Call extends Method {
@@ -95,6 +97,24 @@ export const play = async (cache: OpenCache, round: Round): Promise<void> => {
     if (Math.random() < 0.3) await new Promise((resume) => setTimeout(resume, pick(1, 10, 200)))
   }
   await awaitAll()
+}
+
+/** Reads the keys one after another during one `deletePrefix`, without waiting for the replies. */
+export const playWaves = async (cache: OpenCache, round: Round): Promise<void> => {
+  const begin = (name: string, key?: string) =>
+    record(cache, round, name, inputOf(round, name, key))
+  // These keys prolong the scan, so that a read which is released too early still finds its key.
+  const padding = Array.from({ length: PADDING }, (_, nth) => [round.prefix + nth, ""] as const)
+  await cache.setMany(padding)
+  const beginMillis = performance.now()
+  for (const key of keysOf(round)) await begin("set", key)
+  const writeMillis = (performance.now() - beginMillis) / round.calls.length
+  const pending = [begin("deletePrefix")]
+  for (const key of keysOf(round)) {
+    pending.push(begin(pick("get", "getEntry", "ttl", "readCommand"), key))
+    await new Promise((resume) => setTimeout(resume, writeMillis * pick(1, 1.5, 2)))
+  }
+  await Promise.all(pending)
 }
 
 /** Reads the final state of the round's keys. */

@@ -60,5 +60,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "write.copies === 0 ? outcome : UNKNOWN",
     replace: "UNKNOWN",
     test
+  },
+  {
+    id: "MO07",
+    title: "A deletePrefix that has deleted the keys of some reads releases later reads, too",
+    source: "analysis",
+    file: "access/OwnWrites.ts",
+    find: "done: () => release(length)",
+    replace: "done: () => release(Infinity)",
+    test
   }
 ]
