@@ -1,4 +1,5 @@
 /** How the adapters with promises are given their cache, and their options. */
+import { patientOf } from "../api/Stores.js"
 import type { OpenCache } from "../promise/PromiseCache.js"
 
 /**
@@ -17,7 +18,7 @@ export const cacheOf = (given: Given): Promise<OpenCache> => {
     throw new TypeError(NO_CACHE)
   }
   const opened = Promise.resolve(given).then((cache) => {
-    if (isCache(cache)) return cache
+    if (isCache(cache)) return patientOf<OpenCache>(cache)
     throw new TypeError(NO_CACHE)
   })
   opened.catch(() => {})

@@ -57,6 +57,12 @@ export interface Connection<D, S = string> {
    * start while the cluster is down. Default `true`.
    */
   readonly wait?: boolean | undefined
+  /**
+   * Once the client has had no node with a leader for `requestTimeout`, new reads and writes fail
+   * at once with `Unavailable`, until it has one again. Invalidations of `cached`, the adapters,
+   * leases, subscriptions, changes, `ready` and `status` still wait. Default `false`.
+   */
+  readonly failFast?: boolean | undefined
   /** Time limit for a request, and for connecting. Default 5 seconds. */
   readonly requestTimeout?: D | undefined
 }

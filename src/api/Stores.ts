@@ -4,6 +4,7 @@
  */
 
 export const bypass: unique symbol = Symbol.for("raftcache/bypass")
+export const patient: unique symbol = Symbol.for("raftcache/patient")
 export const stayRegistered: unique symbol = Symbol.for("raftcache/stayRegistered")
 export const unref: unique symbol = Symbol.for("raftcache/unref")
 
@@ -29,8 +30,14 @@ export interface Bypass {
 
 export interface Provider {
   readonly [bypass]?: (prefix: string) => Bypass
+  /** Only with `failFast`: the methods of the cache without that option. */
+  readonly [patient]?: object | undefined
   /** Without it, a client's first write after a pause takes three round trips. */
   readonly [stayRegistered]?: () => void
   /** From now on, a client keeps its process alive only while it has work. A node always does. */
   readonly [unref]?: () => void
 }
+
+/** The cache as an adapter uses it: the option `failFast` does not apply. */
+export const patientOf = <C extends object>(cache: C & Provider): C =>
+  cache[patient] === undefined ? cache : { ...cache, ...cache[patient] }

@@ -27,13 +27,14 @@ const hold: System["hold"] = () => AsyncContext.detached(() => SystemTime.after(
 const layerOf = ({ options, warnings }: Outcome<ClientTable.Client>, system: System): Start =>
   Effect.gen(function*() {
     for (const warning of warnings) yield* Effect.logWarning(warning)
-    const { near, reads, requestTimeout, wait, ...link } = yield* options
+    const { failFast, near, reads, requestTimeout, wait, ...link } = yield* options
     const network = Layer.succeed(ClientNetwork, yield* system.links(link))
     const settings = {
       reads,
       requestTimeoutMillis: requestTimeout,
       randomBytes: system.randomBytes,
       wait,
+      failFast,
       hold: system.hold,
       afterIo: system.afterIo,
       near: near && { ...near, reads, afterIo: system.afterIo }

@@ -10,6 +10,7 @@ import type { ClientNetwork } from "../service/ClientNetwork.js"
 import { Invalid } from "./CacheError.js"
 import * as CacheService from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
+import * as FailFast from "./FailFast.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Lifetime from "./Lifetime.js"
 import { ProcessHold } from "./ProcessHold.js"
@@ -35,7 +36,7 @@ export const layer = (
     Effect.gen(function*() {
       const hold = new ProcessHold(settings.hold ?? (() => () => {}))
       yield* Effect.addFinalizer(() => Effect.sync(() => hold.end()))
-      const { access, connected, hasLeader, near, pending } = yield* Client.make({
+      const { access, connected, hasLeader, near, outage, pending } = yield* Client.make({
         ...settings,
         used: hold.renew
       })
@@ -61,8 +62,9 @@ export const layer = (
         yield* Effect.clock
       )
       const status = Effect.orDie(requests.read({ _tag: "Status" }, "stale"))
+      const offered = settings.failFast === true ? FailFast.wrap(requests, outage) : requests
       return RaftCache.of({
-        ...KeyRequests.make(requests),
+        ...KeyRequests.make(offered),
         status,
         metrics: Effect.sync(() =>
           (near === undefined ? "" : NearMetrics.metrics(near)) + requests.loadFigures.metrics()
@@ -70,7 +72,7 @@ export const layer = (
         members: Effect.map(status, ({ membership }) => membership),
         changeMembers: () => new Invalid({ message: NO_MEMBER }),
         stopped: yield* Lifetime.untilClosed(stopped),
-        [CacheService.node]: requests
+        [CacheService.node]: offered
       })
     })
   )

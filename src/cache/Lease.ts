@@ -27,6 +27,7 @@ import * as CacheError from "./CacheError.js"
 import { Invalid, LeaseLost, Unavailable } from "./CacheError.js"
 import type { DurationInput, RaftCache, ReadError } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
+import * as FailFast from "./FailFast.js"
 import * as Lifetime from "./Lifetime.js"
 import * as Requests from "./Requests.js"
 import * as Traces from "./Traces.js"
@@ -383,6 +384,6 @@ export const holders = (
 ): Effect.Effect<ReadonlyArray<Holder>, ReadError, RaftCache> =>
   Effect.gen(function*() {
     const key = yield* Arguments.key(name)
-    const { read } = yield* Requests.ofService
+    const { read } = FailFast.patient(yield* Requests.ofService)
     return yield* read({ _tag: "Holders", name: LeaseNames.nameOf(key) })
   })

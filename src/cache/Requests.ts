@@ -170,6 +170,11 @@ export interface Requests extends Backend, Loading, Sending {
   readonly intake: Lifetime.Lifetime
   /** The leases (locks with a TTL) that the application takes in this process. */
   readonly leases: LeaseKeeper.LeaseKeeper
+  /** See FailFast.ts. `admit` fails in a known outage, which `ask` and `access` do not. */
+  readonly failFast?: {
+    readonly patient: Requests
+    readonly admit: (mode: ReadMode | undefined) => Effect.Effect<void, Unavailable>
+  } | undefined
 }
 
 /** Begins a request. May return a function that is called if the caller stops waiting. */
@@ -456,18 +461,6 @@ export const ofService: Effect.Effect<Requests, never, CacheService.RaftCache> =
       : Effect.succeed(requests)
   }
 )
-
-/** Provides the service to an adapter, whose reads must not come from a near cache. */
-export const provideAtNode =
-  (service: CacheService.Service) =>
-  <A, E>(self: Effect.Effect<A, E, CacheService.RaftCache>): Effect.Effect<A, E> => {
-    const { near, reads } = service[CacheService.node] as Requests | undefined ?? {}
-    const provided = Effect.provideService(self, CacheService.RaftCache, service)
-    return near === undefined ? provided : Effect.flatMap(
-      RequestOptions.currentOptions,
-      (outer) => RequestOptions.withRequestOptions({ reads: outer.reads ?? reads })(provided)
-    )
-  }
 
 /** Encodes a request. Strings must be Latin-1, like a `Key`: each character is one byte. */
 export const call = (...words: ReadonlyArray<string | Uint8Array>): Uint8Array =>

@@ -19,6 +19,7 @@ import type {
   WriteOptions
 } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
+import * as FailFast from "./FailFast.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Lookup from "./Lookup.js"
 import * as RequestOptions from "./RequestOptions.js"
@@ -186,7 +187,7 @@ export const getAndTouch = (
  * serve requests. For the readiness check of an application.
  */
 export const ready: Effect.Effect<void, Unavailable, RaftCache> = Effect.flatMap(
-  Requests.ofService,
+  Effect.map(Requests.ofService, FailFast.patient),
   ({ read }) =>
     read({ _tag: "Fetch", keys: [], purpose: "Peek" }, "linearizable").pipe(
       Effect.catchTag("Invalid", Effect.die),

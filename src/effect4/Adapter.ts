@@ -3,9 +3,21 @@
  * when it is built: those modules are unstable, and other applications must not have to load them.
  */
 import { Effect } from "effect-4"
-import { RaftCache } from "./CacheService.js"
+import * as Stores from "../api/Stores.js"
+import type { OpenCache } from "../promise/index.js"
+import { node, RaftCache } from "./CacheService.js"
 import type { Service } from "./CacheService.js"
 import * as Calls from "./Calls.js"
+import * as Opening from "./Opening.js"
+
+/** The service without the option `failFast`. It may be a mock. */
+export const patient: Effect.Effect<Service, never, RaftCache> = Effect.map(
+  RaftCache,
+  (service) => {
+    const cache = service[node] as OpenCache & Stores.Provider | undefined
+    return cache?.[Stores.patient] ? Opening.serviceOf(Stores.patientOf(cache)) : service
+  }
+)
 
 /** Provides the cache, and names a read mode, so that no near cache answers the reads. */
 export const provideAtNode =

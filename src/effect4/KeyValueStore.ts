@@ -4,7 +4,7 @@ import type * as Upstream from "effect-4/persistence/KeyValueStore"
 import type { Value } from "../promise/index.js"
 import * as Adapter from "./Adapter.js"
 import { Invalid } from "./CacheError.js"
-import { RaftCache } from "./CacheService.js"
+import type { RaftCache } from "./CacheService.js"
 import type { Service, WriteError } from "./CacheService.js"
 import * as Keys from "./Keys.js"
 import { transaction } from "./Transaction.js"
@@ -83,6 +83,6 @@ export const layerKeyValueStore = (
       return yield* new Invalid({ message: NO_OPTIONS })
     }
     const upstream = yield* Effect.promise(() => import("effect-4/persistence/KeyValueStore"))
-    const store = makeStore(upstream, yield* RaftCache, options.prefix)
+    const store = makeStore(upstream, yield* Adapter.patient, options.prefix)
     return Layer.succeed(upstream.KeyValueStore, store)
   }))

@@ -4,7 +4,7 @@ import type * as Upstream from "effect-4/persistence/Redis"
 import * as Adapter from "./Adapter.js"
 import * as Blocking from "./Blocking.js"
 import { Unavailable } from "./CacheError.js"
-import { RaftCache } from "./CacheService.js"
+import type { RaftCache } from "./CacheService.js"
 import * as Messages from "./Messages.js"
 
 const CLOSED = "the command has stopped waiting, because its connection or layerRedis was closed"
@@ -63,7 +63,7 @@ const subscribe =
 export const layerRedis: Layer.Layer<Upstream.Redis, never, RaftCache> = Layer.unwrap(
   Effect.gen(function*() {
     const upstream = yield* Effect.promise(() => import("effect-4/persistence/Redis"))
-    const atNode = Adapter.provideAtNode(yield* RaftCache)
+    const atNode = Adapter.provideAtNode(yield* Adapter.patient)
     const run: Run = (request) =>
       Effect.mapError(atNode(request), (cause) => new upstream.RedisError({ cause }))
     const shared = yield* Effect.acquireRelease(connect(run), ({ close }) => close)

@@ -1,6 +1,7 @@
 /** A subscription that goes on after it has missed messages (`SubscribeOptions.onGap`). */
 import { Effect, ExecutionStrategy, Exit, Schedule, Scope, Stream } from "effect"
 import type { RaftCache } from "../cache/CacheService.js"
+import * as FailFast from "../cache/FailFast.js"
 import type { Channel } from "../cache/Messages.js"
 import * as Requests from "../cache/Requests.js"
 
@@ -27,7 +28,7 @@ export const subscribe = <A>(channel: Channel<A>, onGap: () => unknown): Channel
       return Stream.ensuring(messages, Scope.close(own, Exit.void))
     })
     // `onGap` follows the new subscription, so that no message is lost after it has begun.
-    const reopen = whenServed(requests).pipe(
+    const reopen = whenServed(FailFast.patient(requests)).pipe(
       Effect.zipRight(open),
       Effect.tap(Effect.promise(async () => onGap()))
     )

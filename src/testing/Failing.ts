@@ -42,7 +42,7 @@ export const failing = (
     return Effect.flatMap(
       Effect.provideService(Requests.ofService, RaftCache, service.value),
       (requests) => {
-        const failed = failingRequests(requests, error, applied)
+        const failed = failingRequests({ ...requests, failFast: undefined }, error, applied)
         const replaced = {
           ...service.value,
           ...KeyRequests.make(failed),

@@ -5,11 +5,11 @@
 import * as Persistence from "@effect/experimental/Persistence"
 import { RateLimiterStore, RateLimitStoreError } from "@effect/experimental/RateLimiter"
 import { Duration, Effect, Layer, Option, Schema } from "effect"
+import * as AdapterService from "../../cache/AdapterService.js"
 import * as Arguments from "../../cache/Arguments.js"
 import * as Keys from "../../cache/Keys.js"
 import * as RaftCache from "../../cache/RaftCache.js"
 import * as RateLimits from "../../cache/RateLimits.js"
-import * as Requests from "../../cache/Requests.js"
 import * as Names from "./Names.js"
 import * as Options from "./Options.js"
 
@@ -31,7 +31,7 @@ const makeStore = (
   const values = RaftCache.collection(Schema.Unknown, { prefix })
   const run = <A, E>(method: string, request: Request<A, E>) =>
     request.pipe(
-      Requests.provideAtNode(cache),
+      AdapterService.provideAtNode(cache),
       Effect.mapError((error) => Persistence.PersistenceBackingError.make(method, error))
     )
   const optionsOf = (ttl: Option.Option<Duration.Duration>) => ({ ttl: Option.getOrUndefined(ttl) })
@@ -63,7 +63,7 @@ export const layerBackingPersistence = (
   Layer.effect(
     Persistence.BackingPersistence,
     Effect.gen(function*() {
-      const cache = yield* RaftCache.RaftCache
+      const cache = yield* AdapterService.patient
       const { prefix } = yield* Options.check("layerBackingPersistence", options)
       return Persistence.BackingPersistence.of({
         [Persistence.BackingPersistenceTypeId]: Persistence.BackingPersistenceTypeId,
@@ -101,7 +101,7 @@ export const layerRateLimiterStore = (
   Layer.effect(
     RateLimiterStore,
     Effect.gen(function*() {
-      const cache = yield* RaftCache.RaftCache
+      const cache = yield* AdapterService.patient
       const { prefix } = yield* Options.check("layerRateLimiterStore", options)
       const take = (key: string, wanted: RateLimits.Wanted) =>
         Effect.flatMap(

@@ -5,6 +5,7 @@ import { PersistenceError } from "@effect/cluster/ClusterError"
 import * as MessageStorage from "@effect/cluster/MessageStorage"
 import * as Snowflake from "@effect/cluster/Snowflake"
 import { Duration, Effect, Either, Layer, Option, Stream } from "effect"
+import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/RaftCache.js"
 import * as MessageInbox from "./MessageInbox.js"
 import * as Options from "./Options.js"
@@ -76,7 +77,7 @@ const clear = ({ idKey, requests }: Table, { entityId, entityType }: Message["ad
 export const makeEncoded = (
   { keepFinished = "1 day", prefix }: MessageStoreOptions
 ): Effect.Effect<MessageStorage.Encoded, never, RaftCache.RaftCache> =>
-  Effect.map(RaftCache.RaftCache, (cache) => {
+  Effect.map(AdapterService.patient, (cache) => {
     const table = StoredRequest.tableOf(prefix)
     const inbox = MessageInbox.make(table.requests)
     const update = change(table, Duration.toMillis(keepFinished))
@@ -139,7 +140,11 @@ export const layerMessageStorage = (
       yield* WorkflowRetention.run(
         StoredRequest.tableOf(checked.prefix),
         Duration.toMillis(checked.keepFinished ?? Infinity)
-      ).pipe(Effect.interruptible, Effect.forkScoped)
+      ).pipe(
+        Effect.provideServiceEffect(RaftCache.RaftCache, AdapterService.patient),
+        Effect.interruptible,
+        Effect.forkScoped
+      )
       return yield* MessageStorage.makeEncoded(yield* makeEncoded(checked))
     })
   ).pipe(Layer.provide(Snowflake.layerGenerator))

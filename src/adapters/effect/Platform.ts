@@ -6,10 +6,10 @@ import type { PlatformError } from "@effect/platform/Error"
 import { KeyValueStore, make } from "@effect/platform/KeyValueStore"
 import type { SchemaStore } from "@effect/platform/KeyValueStore"
 import { Effect, Either, Layer, Option, Schema } from "effect"
+import * as AdapterService from "../../cache/AdapterService.js"
 import * as Arguments from "../../cache/Arguments.js"
 import * as Keys from "../../cache/Keys.js"
 import * as RaftCache from "../../cache/RaftCache.js"
-import * as Requests from "../../cache/Requests.js"
 import * as AsyncContext from "../../live/AsyncContext.js"
 import * as Options from "./Options.js"
 
@@ -31,7 +31,7 @@ const bytesIn = (tx: RaftCache.Transaction, key: string) =>
 const makeStore = (cache: RaftCache.Service, prefix: string): KeyValueStore => {
   const run = <A>(method: string, request: Request<A>): Effect.Effect<A, PlatformError> =>
     request.pipe(
-      Requests.provideAtNode(cache),
+      AdapterService.provideAtNode(cache),
       Effect.mapError((cause) =>
         new SystemError({
           module: "KeyValueStore",
@@ -116,7 +116,7 @@ export const layerKeyValueStore = (
     KeyValueStore,
     Effect.gen(function*() {
       const { prefix } = yield* Options.check("layerKeyValueStore", options)
-      const store = makeStore(yield* RaftCache.RaftCache, prefix)
+      const store = makeStore(yield* AdapterService.patient, prefix)
       const retrying = yield* Effect.makeSemaphore(1)
       return KeyValueStore.of({
         ...store,

@@ -6,6 +6,7 @@
 import { PersistedQueueError, PersistedQueueStore } from "@effect/experimental/PersistedQueue"
 import { Effect, Either, Exit, Layer, Option, Runtime, Schema, Scope } from "effect"
 import type { Duration } from "effect"
+import * as AdapterService from "../../cache/AdapterService.js"
 import * as Lease from "../../cache/Lease.js"
 import * as RaftCache from "../../cache/RaftCache.js"
 import * as AsyncContext from "../../live/AsyncContext.js"
@@ -193,7 +194,7 @@ export const layerPersistedQueueStore = (
   Layer.effect(
     PersistedQueueStore,
     Effect.gen(function*() {
-      const cache = yield* RaftCache.RaftCache
+      const cache = yield* AdapterService.patient
       const checked = yield* Options.check("layerPersistedQueueStore", options, "rememberIds")
       const takes = new Map<string, ReturnType<typeof makeTake>>()
       const takeOf = (queue: string) => {

@@ -5,6 +5,7 @@ import { PersistenceError } from "@effect/cluster/ClusterError"
 import * as RunnerStorage from "@effect/cluster/RunnerStorage"
 import { Effect, Either, ExecutionStrategy, Exit, Layer, Option, Schema, Scope } from "effect"
 import type { Duration } from "effect"
+import * as AdapterService from "../../cache/AdapterService.js"
 import * as Lease from "../../cache/Lease.js"
 import * as RaftCache from "../../cache/RaftCache.js"
 import * as Listing from "./Listing.js"
@@ -84,7 +85,7 @@ export const layerRunnerStorage = (
   Layer.scoped(
     RunnerStorage.RunnerStorage,
     Effect.gen(function*() {
-      const cache = yield* RaftCache.RaftCache
+      const cache = yield* AdapterService.patient
       const { prefix, shardLockExpiration: ttl = "35 seconds" } = yield* Options.check(
         "layerRunnerStorage",
         options,

@@ -25,6 +25,7 @@ import * as Arguments from "../Arguments.js"
 import { Invalid } from "../CacheError.js"
 import type { DurationInput, RaftCache, ReadError, Types, WriteError } from "../CacheService.js"
 import type { SchemaOf } from "../Collection.js"
+import * as FailFast from "../FailFast.js"
 import * as RequestOptions from "../RequestOptions.js"
 import * as Requests from "../Requests.js"
 import * as Traces from "../Traces.js"
@@ -155,7 +156,7 @@ const invalidate = (
   settings?: Settings.Settings
 ): Effect.Effect<void, WriteError, RaftCache> =>
   Effect.flatMap(
-    Requests.ofService,
+    Effect.map(Requests.ofService, FailFast.patient),
     (requests) =>
       Effect.onError(Invalidating.send(requests, invalidation), (cause) =>
         Effect.map(Effect.runtime(), (runtime) => {

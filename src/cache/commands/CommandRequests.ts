@@ -13,6 +13,7 @@ import * as AsyncContext from "../../live/AsyncContext.js"
 import type { ReadMode } from "../../node/Node.js"
 import * as CacheError from "../CacheError.js"
 import type { WriteError } from "../CacheService.js"
+import * as FailFast from "../FailFast.js"
 import * as Requests from "../Requests.js"
 
 /** Number of bytes of a wrong name that an error shows. */
@@ -62,11 +63,12 @@ export const send = (
   reads: ReadMode | undefined
 ): Effect.Effect<void, WriteError> =>
   Effect.gen(function*() {
-    const { access, ask, local, ownWrites, whenSupported } = requests
+    const { access, ask, failFast, local, ownWrites, whenSupported } = requests
     const command = Signatures.find(words)
     if (command === undefined) return yield* notOnData(words)
     if (!fits(command.arity, words)) return reply.error(wrongArity(command.name))
     if (local !== undefined) yield* whenSupported(local.levelOf(words), shown(command.name))
+    if (failFast) yield* failFast.admit(command.kind === "Read" ? reads : FailFast.WRITE)
     if (command.kind === "Read") {
       const draw = yield* Random.nextIntBetween(0, DRAWS)
       const keys = indexesOf(command, words).map((at) => keyAt(words, at))

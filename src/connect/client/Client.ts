@@ -16,7 +16,7 @@ import type { NearCache } from "./NearCache.js"
 import type { Near, Parts } from "./Session.js"
 import { Session } from "./Session.js"
 
-export interface Settings extends Pick<Parts, "used"> {
+export interface Settings extends Pick<Parts, "failFast" | "used"> {
   /** The time after which a request fails, however many nodes it has tried. */
   readonly requestTimeoutMillis: number
   /** How long the cluster keeps the row of this client while it neither writes nor has leases. */
@@ -33,6 +33,8 @@ export interface Client {
   readonly near: NearCache | undefined
   /** Whether it is connected to a node that has a leader. */
   readonly hasLeader: () => boolean
+  /** With `failFast`: the refusal of a request in this mode, during a known outage. */
+  readonly outage: Session["outage"]
   /** The number of its requests, subscriptions and streams. */
   readonly pending: () => number
   /**
@@ -73,6 +75,7 @@ export const make = (
       timeoutMillis: settings.requestTimeoutMillis,
       limits: settings.limits,
       used: settings.used,
+      failFast: settings.failFast,
       near: settings.near &&
         { ...settings.near, wallMillis: () => clock.unsafeCurrentTimeMillis() },
       idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,
@@ -98,6 +101,13 @@ export const make = (
       Effect.async<void>((resume) => session.close(() => resume(Effect.void)))
     )
     session.tick(0)
-    const { hasLeader, near, pending } = session
-    return { access: session, near, hasLeader, pending, connected: Deferred.await(connected) }
+    const { hasLeader, near, outage, pending } = session
+    return {
+      access: session,
+      near,
+      hasLeader,
+      outage,
+      pending,
+      connected: Deferred.await(connected)
+    }
   })

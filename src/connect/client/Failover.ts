@@ -38,6 +38,8 @@ export interface Parts extends Pick<Events, "invalidated" | "progressed" | "shed
   readonly network: ClientNetwork["Type"]
   readonly timeoutMillis: number
   readonly limits?: ClientLimits | undefined
+  /** Such a client must also notice an outage soon while it is idle. */
+  readonly failFast?: boolean | undefined
   readonly draw: Draw
   /** The time of a monotonic clock. */
   readonly nowMillis: () => number
@@ -120,12 +122,13 @@ export class Failover {
   }
 
   tick(): void {
-    const { limits, nowMillis, wakeAt } = this.#parts
+    const { failFast, limits, nowMillis, wakeAt } = this.#parts
     if (nowMillis() < this.#dueAtMillis) return wakeAt(this.#dueAtMillis)
     const current = this.#current
     if (current === undefined) return this.#open()
     if (current.isBusy) this.#busyMillis += this.#intervalMillis
-    current.check(this.#intervalMillis, this.#patienceMillis(), limits?.idleHelloMillis)
+    const idleMillis = failFast === true ? this.#patienceMillis() : limits?.idleHelloMillis
+    current.check(this.#intervalMillis, this.#patienceMillis(), idleMillis)
     if (current !== this.#current) return
     if (current.soundMillis >= this.#patienceMillis()) {
       this.#addresses.endRound()

@@ -12,6 +12,7 @@ import type { ReadMode } from "../../node/Node.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
 import { REQUEST_LIMIT_BYTES } from "../Protocol.js"
 import type { Asked, Told } from "../Protocol.js"
+import { Absence } from "./Absence.js"
 import { Failover } from "./Failover.js"
 import type { Parts as FailoverParts } from "./Failover.js"
 import { Grace } from "./Grace.js"
@@ -36,6 +37,9 @@ export const CLOSED: Unserved = {
 }
 
 const FULL: Unserved = { _tag: "Refused", reason: "Overloaded" }
+
+const OUTAGE = "the request was not sent (failFast), because this client has had no node with a " +
+  "leader for its requestTimeout. Try again later"
 
 /** What a request needs besides its command, keys or arguments, and for the length of each. */
 const FRAME_BYTES = 256
@@ -83,6 +87,9 @@ export class Session implements Access {
   readonly #reads: Reads
   readonly #subscriptions: Subscriptions
   readonly #grace: Grace
+  readonly #noLeader = new Absence(() => this.hasLeader())
+  /** A client without a leader goes from node to node, and each of them serves stale reads. */
+  readonly #noNode = new Absence(() => this.#failover.connection !== undefined)
   /** Infinity once `connected` has been called. */
   #connectByMillis: number
   #lastWriteAtMillis = 0
@@ -99,6 +106,7 @@ export class Session implements Access {
     const failover = this.#failover = new Failover({
       ...parts,
       usable: (index) => {
+        this.#updateAbsences()
         this.#connected()
         this.#writes.send()
         this.#reads.send()
@@ -108,6 +116,7 @@ export class Session implements Access {
       progressed: () => this.#writes.reportLoad(),
       shed: (sequence) => this.#writes.shed(sequence),
       lost: () => {
+        this.#updateAbsences()
         this.#lacksTags = false
         this.near?.lost()
         this.#registration.lost()
@@ -191,6 +200,14 @@ export class Session implements Access {
 
   readonly hasLeader = (): boolean => this.#failover.connection?.hasLeader === true
 
+  readonly outage = (mode: ReadMode): Unserved | undefined => {
+    const { isLong } = mode === "stale" ? this.#noNode : this.#noLeader
+    if (!isLong || this.#isClosing) return undefined
+    const cause = this.#failover.refusal.message
+    const message = cause === undefined ? OUTAGE : `${OUTAGE}. The last error: ${cause}`
+    return { _tag: "Refused", reason: "NoLeader", message }
+  }
+
   readonly pending = (): number => this.#writes.size + this.#reads.size + this.#subscriptions.size
 
   readonly name = (): string => this.#parts.name
@@ -212,7 +229,8 @@ export class Session implements Access {
       const message = refusal.message ?? "no node has answered in time. Check the addresses"
       this.#connected({ reason: "NoAnswer", message })
     }
-    const parts = [this.#writes, this.#reads, this.#subscriptions]
+    this.#updateAbsences()
+    const parts = [this.#noLeader, this.#noNode, this.#writes, this.#reads, this.#subscriptions]
     const deadlines = parts.map((part) =>
       part.expire(expiredMillis - busyMillis, refusal) + busyMillis
     )
@@ -276,6 +294,11 @@ export class Session implements Access {
   /** By a clock that stands still while the node is busy. */
   #deadline(millis = this.#parts.timeoutMillis): number {
     return this.#parts.nowMillis() - this.#failover.busyMillis + millis
+  }
+
+  #updateAbsences(): void {
+    if (this.#parts.failFast !== true) return
+    for (const absence of [this.#noLeader, this.#noNode]) absence.update(this.#deadline())
   }
 
   #connected(failure?: LinkFailure): void {

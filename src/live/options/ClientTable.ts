@@ -17,6 +17,7 @@ export interface Client extends Pick<Checked, "requestTimeout" | "reads" | "log"
   readonly tls?: TlsFiles.Given | boolean
   readonly near?: NearSettings
   readonly wait?: boolean
+  readonly failFast?: boolean
 }
 
 const near: Table<NearSettings> = {
@@ -33,6 +34,7 @@ export const client: Table<Client> = {
   reads: { kind: Kinds.choice(readModes), default: "linearizable", ifWrong: "refuse" },
   requestTimeout: { kind: Kinds.duration, default: REQUEST_TIMEOUT_MILLIS, ifWrong: "refuse" },
   wait: { kind: Kinds.boolean, ifWrong: "refuse" },
+  failFast: { kind: Kinds.boolean, ifWrong: "default" },
   near: { kind: group(near), ifWrong: "refuse" },
   log: { kind: Kinds.callback(), ifWrong: "refuse", only: ["connect"] }
 }

@@ -1,0 +1,27 @@
+/** The service `RaftCache` as the adapters use it. It may be a mock, which has no requests. */
+import { Effect } from "effect"
+import { node, RaftCache } from "./CacheService.js"
+import type { Service } from "./CacheService.js"
+import * as KeyRequests from "./KeyRequests.js"
+import * as RequestOptions from "./RequestOptions.js"
+import type { Requests } from "./Requests.js"
+
+/** The service without the option `failFast`. */
+export const patient: Effect.Effect<Service, never, RaftCache> = Effect.map(
+  RaftCache,
+  (service) => {
+    const requests = (service[node] as Requests | undefined)?.failFast?.patient
+    return requests ? { ...service, ...KeyRequests.make(requests), [node]: requests } : service
+  }
+)
+
+/** Provides the service to an adapter, whose reads must not come from a near cache. */
+export const provideAtNode =
+  (service: Service) => <A, E>(self: Effect.Effect<A, E, RaftCache>): Effect.Effect<A, E> => {
+    const { near, reads } = service[node] as Requests | undefined ?? {}
+    const provided = Effect.provideService(self, RaftCache, service)
+    return near === undefined ? provided : Effect.flatMap(
+      RequestOptions.currentOptions,
+      (outer) => RequestOptions.withRequestOptions({ reads: outer.reads ?? reads })(provided)
+    )
+  }
