@@ -6,6 +6,7 @@
 export const bypass: unique symbol = Symbol.for("raftcache/bypass")
 export const patient: unique symbol = Symbol.for("raftcache/patient")
 export const stayRegistered: unique symbol = Symbol.for("raftcache/stayRegistered")
+export const track: unique symbol = Symbol.for("raftcache/track")
 export const unref: unique symbol = Symbol.for("raftcache/unref")
 
 /** How `cached` does without the cluster. */
@@ -28,7 +29,11 @@ export interface Bypass {
   }
 }
 
+/** Makes `close` of a client wait for an operation, and accept its calls. Returns the operation. */
+export type Track = <A>(operation: Promise<A>) => Promise<A>
+
 export interface Provider {
+  readonly [track]?: Track
   readonly [bypass]?: (prefix: string) => Bypass
   /** Only with `failFast`: the methods of the cache without that option. */
   readonly [patient]?: object | undefined
@@ -41,3 +46,6 @@ export interface Provider {
 /** The cache as an adapter uses it: the option `failFast` does not apply. */
 export const patientOf = <C extends object>(cache: C & Provider): C =>
   cache[patient] === undefined ? cache : { ...cache, ...cache[patient] }
+
+export const trackOf = (cache: object & Provider): Track =>
+  cache[track] ?? ((operation) => operation)

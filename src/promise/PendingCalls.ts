@@ -1,9 +1,11 @@
 /**
  * Lets the calls of a client finish before it closes, because a call may need several requests.
- * Meanwhile, only the loaders and computations of those calls may begin new calls.
+ * It first waits for the operations of adapters, which may need several calls. After that, only the
+ * loaders and computations of the pending calls may begin new calls.
  */
 import { Exit } from "effect"
 import type { Call } from "../access/loading/Ports.js"
+import type { Track } from "../api/Stores.js"
 import * as CacheError from "../cache/CacheError.js"
 import type { Requests } from "../cache/Requests.js"
 import { CLOSED } from "../connect/client/Session.js"
@@ -23,6 +25,7 @@ export class PendingCalls {
   readonly #computing = new AsyncContext.Variable<object>()
   /** The loads and computations of this cache that have not ended. */
   readonly #running = new WeakSet<object>()
+  readonly #operations = new Set<Promise<unknown>>()
   #awaitsLoads = true
   #isClosing = false
   #closed: Promise<void> | undefined
@@ -66,6 +69,13 @@ export class PendingCalls {
     }
   }
 
+  readonly track: Track = (operation) => {
+    const end = (): void => void this.#operations.delete(operation)
+    this.#operations.add(operation)
+    operation.then(end, end)
+    return operation
+  }
+
   /** Runs the computation of a `getOrSet`. */
   compute<A>(work: () => Promise<A>): Promise<A> {
     if (this.#requests.local !== undefined) return work()
@@ -88,25 +98,33 @@ export class PendingCalls {
    * Calls `closeNow` when the calls have ended, or after `requestTimeout`. A node does not wait.
    */
   close(closeNow: () => Promise<void>): Promise<void> {
-    const { alarms, intake, local, timeoutMillis } = this.#requests
+    const { alarms, intake, lifetime, loading, local, timeoutMillis } = this.#requests
     if (local !== undefined) return closeNow()
     if (this.#isInLoad()) this.#awaitsLoads = false
     if (this.#isDrained()) this.#stopWaiting?.()
     return this.#closed ??= new Promise<void>((resolve) => {
-      this.#isClosing = true
-      if (this.#isDrained()) return resolve(closeNow())
-      this.#stopWaiting = () => {
+      const stop = this.#stopWaiting = (): void => {
+        if (this.#stopWaiting === undefined) return
         this.#stopWaiting = undefined
+        this.#isClosing = true
         cancelAlarm()
         resolve(closeNow())
       }
-      const cancelAlarm = alarms.after(timeoutMillis + MARGIN_MILLIS, this.#stopWaiting)
+      const drain = (): void => {
+        if (this.#stopWaiting !== undefined) this.#isClosing = true
+        if (this.#isDrained()) stop()
+      }
+      const cancelAlarm = alarms.after(timeoutMillis + MARGIN_MILLIS, stop)
+      lifetime.onEnd(stop)
       intake.finish(Exit.void)
+      // Libraries such as Keyv pass a call on some microtasks after the program has made it.
+      loading.turns.first(() => void Promise.allSettled(this.#operations).then(drain))
     }).finally(() => this.#isClosing = false)
   }
 
   #isDrained(): boolean {
-    return this.#counts.plain === 0 && (this.#counts.loading === 0 || !this.#awaitsLoads)
+    return this.#isClosing && this.#counts.plain === 0 &&
+      (this.#counts.loading === 0 || !this.#awaitsLoads)
   }
 
   #isInLoad(): boolean {

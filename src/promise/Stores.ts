@@ -2,7 +2,7 @@
 import { Cause, Either } from "effect"
 import type { Cancel } from "../access/Access.js"
 import { DOWN } from "../access/loading/Outages.js"
-import { bypass, stayRegistered, unref } from "../api/Stores.js"
+import { bypass, stayRegistered, track, unref } from "../api/Stores.js"
 import type { Bypass, Provider } from "../api/Stores.js"
 import * as Arguments from "../cache/Arguments.js"
 import { reportOf } from "../cache/cached/Binding.js"
@@ -95,6 +95,7 @@ export const make = (parts: Parts): Provider => {
   let needsRow = parts.requests.local === undefined
   return {
     [bypass]: (prefix) => bypassOf(parts, prefix),
+    [track]: parts.pending.track,
     [unref]: () => parts.requests.unref?.(),
     [stayRegistered]: () => {
       if (needsRow) renewRow(parts.requests)

@@ -45,6 +45,7 @@ it.each<[string, (cache: OpenCache) => Promise<unknown>, unknown]>([
   withClients(async (cache, other) => {
     await cache.set("a", "1")
     const [pending, closed] = [call(cache), secondsToClose(cache)]
+    await new Promise(setImmediate)
     const late = [
       cache.get("a"),
       cache.set("late", "1"),

@@ -3,7 +3,7 @@
  * (docs/adr/0048-stores.md). The cache keeps the order of writes, but a write can overtake a read.
  * So it waits for the reads before it.
  */
-import { bypass, unref } from "../../api/Stores.js"
+import { bypass, trackOf, unref } from "../../api/Stores.js"
 import type { Bypass, Provider } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { isInvalid } from "../Failures.js"
@@ -54,7 +54,9 @@ export class OrderedKeys {
     const request = () => {
       // After a miss, the bypass makes no request until the outage has ended.
       this.#isOutageReported = false
-      return follows ? this.#afterWrites(keys, asked) : textsOf(this.#cache, keys)
+      return follows
+        ? trackOf(this.#cache)(this.#afterWrites(keys, asked))
+        : textsOf(this.#cache, keys)
     }
     const read = this.#bypass.read(keys[0]!, request, this.#missed)
     for (const key of asked) this.#reads.set(key, (this.#reads.get(key) ?? new Set()).add(read))
@@ -187,6 +189,6 @@ export class OrderedKeys {
       return results
     }).finally(() => letPass())
     const write: Write = { texts, sent, succeeded: result.then(() => true, () => false) }
-    return [write, result]
+    return [write, trackOf(this.#cache)(result)]
   }
 }

@@ -5,6 +5,8 @@
 import { createHash } from "node:crypto"
 import * as Shelves from "../../api/Shelf.js"
 import type { Looked, Shelf, Ticket } from "../../api/Shelf.js"
+import { trackOf } from "../../api/Stores.js"
+import type { Track } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { Births, wallMillis } from "./Births.js"
 import * as Entries from "./Entries.js"
@@ -86,6 +88,7 @@ export class Store {
   readonly births = new Births()
   readonly tags: Tags
   readonly shelf: Shelf
+  readonly #track: Track
   readonly #maxWaitMillis: number
   readonly #tagsByName = new Map<string, ReadonlyArray<string>>()
   /** When each value was last wanted whose last computation has stored nothing. */
@@ -97,6 +100,7 @@ export class Store {
       throw new TypeError("the cache object comes from an older version of raftcache")
     }
     this.shelf = make(options)
+    this.#track = trackOf(cache)
     this.#maxWaitMillis = options.maxWaitMillis
     this.tags = new Tags(cache, this.shelf.repeat, options.prefix)
   }
@@ -155,7 +159,7 @@ export class Store {
     else this.#noteUnstored(name)
     this.#remember(name, tags)
     const item = { payload, freshMillis, staleMillis: Math.max(0, usableMillis - freshMillis) }
-    await (ticket === undefined ? this.shelf.put(name, item, replaces) : ticket.store(item))
+    await this.#track(ticket ? ticket.store(item) : this.shelf.put(name, item, replaces))
   }
 
   /** Undefined if the cluster is out of reach. */

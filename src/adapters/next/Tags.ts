@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto"
 import { TAG_PREFIX } from "../../api/Shelf.js"
 import type { Shelf } from "../../api/Shelf.js"
+import { trackOf } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { isFull, isInvalid } from "../Failures.js"
 import { partsOf } from "../ManyKeys.js"
@@ -82,7 +83,7 @@ export class Tags {
         this.#collecting.delete(graceMillis)
         return this.#send(all, Math.min(graceMillis, LONGEST_GRACE_MILLIS))
       }).finally(() => this.underWay.delete(made))
-      const made: Batch = batch = { tags: all, sent }
+      const made: Batch = batch = { tags: all, sent: trackOf(this.#cache)(sent) }
       this.#collecting.set(graceMillis, made)
       this.underWay.add(made)
     }

@@ -3,7 +3,7 @@
  * session that was loaded is saved by its changes, and only while it exists.
  */
 import { EventEmitter } from "node:events"
-import { stayRegistered } from "../../api/Stores.js"
+import { stayRegistered, trackOf } from "../../api/Stores.js"
 import type { Provider } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { entriesOf, partsOf } from "../ManyKeys.js"
@@ -199,7 +199,7 @@ export class SessionStore extends EventEmitter {
     const line = this.#lines.get(key) ?? new Line(cache, this.#contention, key)
     this.#lines.set(key, line)
     try {
-      return await line.add(call)
+      return await trackOf(cache)(line.add(call))
     } finally {
       if (this.#lines.get(key)?.underWay.size === 0) this.#lines.delete(key)
     }
@@ -207,9 +207,9 @@ export class SessionStore extends EventEmitter {
 
   /** For work on all sessions, which comes after the calls that are under way. */
   #run<A>(callback: Callback<A> | undefined, work: (cache: OpenCache) => Promise<A>): Promise<A> {
-    const result = this.#cache.then(async (cache) => {
-      await Promise.allSettled([...this.#lines.values()].flatMap(({ underWay }) => [...underWay]))
-      return await work(cache)
+    const result = this.#cache.then((cache) => {
+      const earlier = [...this.#lines.values()].flatMap(({ underWay }) => [...underWay])
+      return trackOf(cache)(Promise.allSettled(earlier).then(() => work(cache)))
     })
     return answer(result, callback)
   }
