@@ -45,7 +45,19 @@ export interface Deletion {
   readonly end: () => void
 }
 
+/** A key that is being incremented. */
+export interface Counter {
+  /** Whether the program has since begun a write to the key that is no increment. */
+  readonly isOverwritten: () => boolean
+  readonly end: () => void
+}
+
 export class OwnWrites {
+  /** The commands that belong to an increment. */
+  readonly increments = new WeakSet<Uint8Array>()
+  readonly #counters = new Map<Key, { calls: number; overwrites: number }>()
+  /** The number of writes to all keys, while there are counters. */
+  #flushes = 0
   /** A write ends after those before it, so a read needs to know only the last one of each key. */
   readonly #writes = new Queue<Write>()
   readonly #undecoded = new Queue<Write>()
@@ -61,6 +73,7 @@ export class OwnWrites {
   through(send: Access["write"]): Access["write"] {
     return (command, answer, watched) => {
       const write: Write = { command, isAnswered: false }
+      if (this.#counters.size > 0 && !this.increments.has(command)) this.#overwrite(command)
       this.#writes.add(write)
       this.#undecoded.add(write)
       const withdraw = send(command, (outcome) => {
@@ -91,6 +104,17 @@ export class OwnWrites {
         this.#deletions.delete(deletion)
         release(Infinity)
       }
+    }
+  }
+
+  counting(key: Key): Counter {
+    const counter = this.#counters.get(key) ?? { calls: 0, overwrites: 0 }
+    const before = counter.overwrites + this.#flushes
+    counter.calls++
+    this.#counters.set(key, counter)
+    return {
+      isOverwritten: () => counter.overwrites + this.#flushes > before,
+      end: () => void (--counter.calls === 0 && this.#counters.delete(key))
     }
   }
 
@@ -149,6 +173,15 @@ export class OwnWrites {
       if (keys.some((key) => key.startsWith(deletion.prefix))) add(deletion)
     }
     return earlier
+  }
+
+  #overwrite(command: Uint8Array): void {
+    const keys = Signatures.writtenKeys(command)
+    if (keys === undefined) this.#flushes++
+    for (const key of keys ?? []) {
+      const counter = this.#counters.get(key)
+      if (counter !== undefined) counter.overwrites++
+    }
   }
 
   #answered(answered: Write): void {

@@ -105,34 +105,46 @@ const compareAndSet =
 
 const NO_TTL = -1
 
+const writeIncrement = ({ ownWrites, write }: Requests.Requests, command: Uint8Array) => {
+  ownWrites.increments.add(command)
+  return write(command)
+}
+
 /**
  * Adds `by` to a counter, and sets its TTL if it has none. One transaction creates a missing
  * counter with its TTL, and runs INCRBY. An existing counter without a TTL needs PEXPIRE. That is a
  * separate write, because a transaction would run it even after a failed INCRBY. If PEXPIRE fails,
- * the next call repeats it.
+ * the next call repeats it. PEXPIRE depends on the revision only if it could otherwise hit a later
+ * write of this program, because the revision of a busy counter has always changed.
  */
 const countWithin = (
-  { write }: Requests.Requests,
+  requests: Requests.Requests,
   key: Key.Key,
   by: string,
   ttlMillis: number
 ): Effect.Effect<EncodedReply.Decoded, WriteError> =>
-  Effect.gen(function*() {
-    const { answer, index } = yield* write(Requests.transaction([
-      Command.words("set", key, "0", "nx", "px", String(Math.max(1, ttlMillis))),
-      Command.words("incrby", key, by),
-      Command.words("pttl", key)
-    ]))
-    const [, sum = answer, ttl] = answer._tag === "List" ? answer.items : []
-    if (sum._tag === "Integer" && ttl?._tag === "Integer" && ttl.value === NO_TTL) {
-      const expire = Command.words("pexpire", key, String(ttlMillis))
+  Effect.suspend(() => {
+    const counter = requests.ownWrites.counting(key)
+    return Effect.gen(function*() {
+      const calls = [
+        Command.words("set", key, "0", "nx", "px", String(Math.max(1, ttlMillis))),
+        Command.words("incrby", key, by),
+        Command.words("pttl", key)
+      ]
+      const { answer, index } = yield* writeIncrement(requests, Requests.transaction(calls))
+      const [, sum = answer, ttl] = answer._tag === "List" ? answer.items : []
+      if (sum._tag !== "Integer" || ttl?._tag !== "Integer" || ttl.value !== NO_TTL) return sum
+      const words = Command.words("pexpire", key, String(ttlMillis), "nx")
+      const expire = counter.isOverwritten()
+        ? Requests.ifRevision(key, index, words)
+        : Command.encodeCall(words)
       // The call must not fail, because it has counted. But a refusal would recur for ever.
-      yield* Effect.catchAll(write(Requests.ifRevision(key, index, expire)), ({ _tag, message }) =>
+      yield* Effect.catchAll(writeIncrement(requests, expire), ({ _tag, message }) =>
         _tag === "Invalid"
           ? Effect.logWarning(`increment has not set the TTL: ${message}`)
           : Effect.void)
-    }
-    return sum
+      return sum
+    }).pipe(Effect.ensuring(Effect.sync(counter.end)))
   })
 
 const increment = (requests: Requests.Requests): Service["increment"] => (name, by = 1, options) =>
@@ -146,7 +158,7 @@ const increment = (requests: Requests.Requests): Service["increment"] => (name, 
     const { ttl } = yield* CallOptions.check(options, CallOptions.write)
     const ttlMillis = yield* Arguments.ttlMillis(ttl)
     const sum = ttlMillis === Infinity
-      ? (yield* requests.write(Requests.call("incrby", key, String(by)))).answer
+      ? (yield* writeIncrement(requests, Requests.call("incrby", key, String(by)))).answer
       : yield* countWithin(requests, key, String(by), ttlMillis)
     if (sum._tag === "Error") return yield* CacheError.ofAnswer(sum.message)
     return sum._tag === "Integer" ? Number(sum.value) : by
