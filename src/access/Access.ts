@@ -22,6 +22,8 @@ export interface Rejected {
 export interface Unserved extends Refused {
   /** What a client knows beyond the reason, such as why it has left its last node. */
   readonly message?: string | undefined
+  /** Whether a time limit of the call itself has ended. */
+  readonly timedOut?: true
 }
 
 /** The request had no effect. */

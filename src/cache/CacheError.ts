@@ -18,6 +18,8 @@ import { explain } from "../service/RequestRules.js"
 export class Unavailable extends Data.TaggedError("Unavailable")<{
   readonly reason: Refused["reason"] | "OutOfMemory"
   readonly message: string
+  /** True if the option `timeout` of the call, or `maxWait` of a lease, has ended the wait. */
+  readonly timedOut?: boolean | undefined
 }> {}
 
 /**
@@ -33,6 +35,8 @@ export class Unavailable extends Data.TaggedError("Unavailable")<{
  */
 export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<{
   readonly message: string
+  /** True if the option `timeout` of the call has ended the wait. */
+  readonly timedOut?: boolean | undefined
 }> {}
 
 /**
@@ -110,8 +114,15 @@ const why: Record<Unavailable["reason"], string> = {
 }
 
 export const unavailable = (
-  { busy, message, reason }: Pick<Unavailable, "reason"> & Pick<Unserved, "busy" | "message">
-): Unavailable => new Unavailable({ reason, message: explain(message ?? why[reason], { busy }) })
+  { busy, message, reason, timedOut }:
+    & Pick<Unavailable, "reason">
+    & Omit<Unserved, "_tag" | "reason">
+): Unavailable =>
+  new Unavailable({
+    reason,
+    message: explain(message ?? why[reason], { busy }),
+    ...timedOut && { timedOut }
+  })
 
 const withoutCode = (message: string): string => message.replace(/^ERR /, "")
 

@@ -223,7 +223,14 @@ const pendingWrite = (withdraw: Withdraw | void): Pending<WriteError> => {
   let refusal: Unserved | undefined
   return {
     cancel: () => void (refusal ??= withdraw?.()),
-    late: () => refusal ? CacheError.unavailable(refusal) : new UnknownOutcome({ message: LATE })
+    late: () =>
+      refusal
+        ? CacheError.unavailable({
+          ...refusal,
+          message: refusal.message ?? NO_ANSWER,
+          timedOut: true
+        })
+        : new UnknownOutcome({ message: LATE, timedOut: true })
   }
 }
 
@@ -278,7 +285,8 @@ const late = (node?: Node["Type"]): Unavailable => {
   const { busy, leader } = node?.status() ?? {}
   const reason = leader === undefined ? "NoLeader" : "Behind"
   const isKnown = node !== undefined && leader === undefined
-  return CacheError.unavailable({ reason, busy, ...(isKnown ? {} : { message: NO_ANSWER }) })
+  const message = isKnown ? undefined : NO_ANSWER
+  return CacheError.unavailable({ reason, busy, message, timedOut: true })
 }
 
 const pendingRead = (cancel: Cancel | void, node?: Node["Type"]): Pending<ReadError> => ({

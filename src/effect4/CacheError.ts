@@ -27,6 +27,8 @@ interface Reasoned extends Fields {
 export class Unavailable extends Data.TaggedError("Unavailable")<{
   readonly reason: "NoLeader" | "Overloaded" | "Behind" | "Stopping" | "OutOfMemory"
   readonly message: string
+  /** True if the option `timeout` of the call, or `maxWait` of a lease, has ended the wait. */
+  readonly timedOut?: boolean | undefined
 }> {}
 
 /**
@@ -39,7 +41,11 @@ export class Unavailable extends Data.TaggedError("Unavailable")<{
  * )
  * ```
  */
-export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<Fields> {}
+export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<{
+  readonly message: string
+  /** True if the option `timeout` of the call has ended the wait. */
+  readonly timedOut?: boolean | undefined
+}> {}
 
 /**
  * The request or the options cannot be carried out as given. Nothing was written, except that a
@@ -175,9 +181,9 @@ export type Errors = { readonly [Key in Code]: InstanceType<typeof classes[Key]>
  * codes that the error can have. The codes equal the `_tag`s of the Effect 3 errors.
  */
 export const of = <C extends Code>(error: RaftCacheError) => {
-  const { cause, code, key, lease, message, reason, token } = error
+  const { cause, code, key, lease, message, reason, timedOut, token } = error
   const make = classes[code] as unknown as new(fields: object) => Errors[C]
-  const fields = Object.entries({ cause, key, lease, message, reason, token })
+  const fields = Object.entries({ cause, key, lease, message, reason, timedOut, token })
   return new make(Object.fromEntries(fields.filter(([, value]) => value !== undefined)))
 }
 

@@ -37,6 +37,8 @@ export interface Details {
    * `Behind`, `Stopping` or `OutOfMemory`. Some errors with other codes have reasons, too.
    */
   readonly reason?: string | undefined
+  /** True if the option `timeout` of the call, or `maxWait` of a lease, has ended the wait. */
+  readonly timedOut?: boolean | undefined
   /** For the code `Undecodable`, the key whose value cannot be decoded. */
   readonly key?: string | undefined
   /** The name of the lease that was lost. */
@@ -59,6 +61,7 @@ export class RaftCacheError extends Error implements Details {
   override readonly name = "RaftCacheError"
   readonly code: Code
   readonly reason: string | undefined
+  declare readonly timedOut?: boolean | undefined
   readonly key: string | undefined
   readonly lease: string | undefined
   readonly token: number | undefined
@@ -66,11 +69,12 @@ export class RaftCacheError extends Error implements Details {
   constructor(
     code: Code,
     message: string,
-    { cause, key, lease, reason, token }: Details & { readonly cause?: unknown } = {}
+    { cause, key, lease, reason, timedOut, token }: Details & { readonly cause?: unknown } = {}
   ) {
     super(message, cause === undefined ? {} : { cause })
     this.code = code
     this.reason = reason
+    if (timedOut !== undefined) this.timedOut = timedOut
     this.key = key
     this.lease = lease
     this.token = token

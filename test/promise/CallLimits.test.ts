@@ -116,6 +116,37 @@ describe.each(["timeout", "signal"])("a call that was given up by its %s", (opti
   )
 })
 
+describe("the error of a call", () => {
+  const errorOf = (name: string, options: CallOptions, fault: "crash" | "pause") => {
+    let error: unknown
+    return simulate({ nodes: 1, seed: 1 }, async (cluster) => {
+      const cache = await connect({ at: cluster.url, log: () => {} })
+      // The first write of a client is sent only when the client has registered.
+      if (name === "increment") await cache.set("a", "1")
+      await (fault === "crash" ? cluster.crash("n1") : cluster.pause("n1", 500))
+      error = await calls[name]!(cache, options).catch((error) => error)
+    }).then(() => error)
+  }
+
+  it.each([
+    ["get", { code: "Unavailable", reason: "NoLeader" }],
+    ["command", { code: "Unavailable", reason: "NoLeader" }],
+    ["set", { code: "Unavailable", reason: "NoLeader" }],
+    ["increment", { code: "UnknownOutcome" }],
+    ["cached that fails", { code: "Unavailable", reason: "Behind" }]
+  ])(
+    "has timedOut after its own timeout, and does not blame the leader: %s",
+    async (name, kind) => {
+      expect(await errorOf(name, { timeout: 50 }, "pause"))
+        .toMatchObject({ ...kind, timedOut: true, message: expect.not.stringContaining("leader") })
+    }
+  )
+
+  it("lacks timedOut after the requestTimeout", async () => {
+    expect(await errorOf("get", { timeout: "1m" }, "crash")).not.toHaveProperty("timedOut")
+  })
+})
+
 describe("the option timeout of a lease", () => {
   it("does not end the wait, and is warned of once", () =>
     simulate({ nodes: 1, seed: 1 }, async (cluster) => {

@@ -27,7 +27,8 @@ export const DOWN: Failure = {
 export const LATE: Failure = {
   _tag: "Refused",
   reason: "Behind",
-  message: "no answer within the timeout of the call"
+  message: "no answer within the timeout of the call",
+  timedOut: true
 }
 
 export interface Parts {
