@@ -86,6 +86,15 @@ export interface Lease<D> {
   readonly permits?: number | undefined
 }
 
+/** Options of a request that waits for a lease. */
+export interface LeaseWait<D> extends Lease<D> {
+  /**
+   * How long to wait for the lease. After that, the call fails with `Unavailable` and `timedOut`.
+   * Zero or less: it asks once. It does not limit the work under the lease. Default infinite.
+   */
+  readonly maxWait?: D | undefined
+}
+
 /** Options of `changes`. */
 export interface ChangesOptions {
   /**

@@ -13,7 +13,7 @@ import {
   Predicate,
   Scope
 } from "effect"
-import type { Access } from "../access/Access.js"
+import type { Access, Unserved } from "../access/Access.js"
 import type { Lease, LeaseKeeper, Refusal } from "../access/leases/LeaseKeeper.js"
 import type { Grant } from "../api/Data.js"
 import type * as Shared from "../api/Options.js"
@@ -22,6 +22,7 @@ import type { Mode } from "../contract/LeaseCommand.js"
 import * as LeaseNames from "../contract/LeaseNames.js"
 import * as Levels from "../contract/Levels.js"
 import * as AsyncContext from "../live/AsyncContext.js"
+import * as CallTimer from "../live/CallTimer.js"
 import * as Arguments from "./Arguments.js"
 import * as CacheError from "./CacheError.js"
 import { Invalid, LeaseLost, Unavailable } from "./CacheError.js"
@@ -46,6 +47,9 @@ export interface Held extends Grant {
 /** Options of a request for a lease. */
 export interface Options extends Shared.Lease<DurationInput> {}
 
+/** Options of `acquire` and `hold`. */
+export interface WaitOptions extends Shared.LeaseWait<DurationInput> {}
+
 const encoder = new TextEncoder()
 
 const DEFAULT_TTL_MILLIS = 10_000
@@ -62,12 +66,9 @@ export const NAME_LIMIT_BYTES = 1_024
  */
 const RELEASE_MILLIS = 1_000
 
-const check = (name: string, options: Options) =>
+const check = (name: string, options: Options, form = CallOptions.lease) =>
   Effect.gen(function*() {
-    const { permits = 1, ttl = DEFAULT_TTL_MILLIS } = yield* CallOptions.check(
-      options,
-      CallOptions.lease
-    )
+    const { permits = 1, ttl = DEFAULT_TTL_MILLIS } = yield* CallOptions.check(options, form)
     const key = yield* Arguments.key(name)
     if (key.length > NAME_LIMIT_BYTES) {
       const message =
@@ -120,24 +121,31 @@ interface Granted {
 /**
  * Asks for a lease once. Returns `None` if others hold the lease, or if the request has ended
  * because this process was cut off while it waited. Only a granted request stays in the scope.
+ * `expired` ends the wait when it fails.
  */
 const request = (
-  { access, leases, intake, whenSupported }: Requests.Requests,
+  { access, leases, level, intake, whenSupported }: Requests.Requests,
   name: string,
-  options: Options,
-  mode: Mode
+  wanted: Effect.Effect.Success<ReturnType<typeof check>>,
+  mode: Mode,
+  expired?: Effect.Effect<never, Unserved>
 ): Effect.Effect<Option.Option<Granted>, ReadError, Scope.Scope> =>
   Effect.gen(function*() {
-    const wanted = yield* check(name, options)
     yield* intake.check
-    yield* whenSupported(Levels.LEASES, "a lease")
+    const supported = whenSupported(Levels.LEASES, "a lease")
+    yield* expired && level() < Levels.LEASES
+      ? Lifetime.until(supported, Effect.mapError(expired, CacheError.unavailable))
+      : supported
     return yield* Effect.uninterruptibleMask((restore) =>
       Effect.gen(function*() {
         const scope = yield* Scope.fork(yield* Effect.scope, ExecutionStrategy.sequential)
         const lease = leases.take({ ...wanted, mode })
         yield* Scope.addFinalizer(scope, release(leases, lease))
         yield* Scope.addFinalizer(scope, Effect.sync(intake.onEnd(() => dismiss(lease))))
-        const exit = yield* Effect.exit(restore(AsyncContext.keep(Deferred.await(lease.granted))))
+        const granted = AsyncContext.keep(Deferred.await(lease.granted))
+        const exit = yield* Effect.exit(
+          restore(expired ? Lifetime.until(granted, expired) : granted)
+        )
         if (Exit.isSuccess(exit)) return Option.some(grantedOf(name, exit.value, lease, access))
         // A caller that gives up does not wait for the cluster to confirm the release.
         leases.release(lease)
@@ -182,31 +190,49 @@ const grantedOf = (
   return { held: { name, token, lost }, isLost: Deferred.isDone(lease.lost) }
 }
 
-const UNLIMITED =
-  "the option timeout does not limit the wait for a lease. To limit the wait, pass " +
-  "{ signal: AbortSignal.timeout(milliseconds) }, or use Effect.timeout in an effect"
+const UNLIMITED = "the option timeout does not limit the wait for a lease. To limit the wait of " +
+  `acquire or hold, pass { maxWait: "5 seconds" }`
 
-/** The nodes and clients that have logged `UNLIMITED`. */
-const warned = new WeakSet<Requests.Requests>()
+const EXPIRED: Unserved = {
+  _tag: "Refused",
+  reason: "Overloaded",
+  message: "the lease was not granted within maxWait. Try again later, or raise maxWait",
+  timedOut: true
+}
 
-/** Asks for a lease until it is granted. */
+/** Gives `use` an effect that fails after `millis`, unless that is infinite. */
+const withDeadline = <A, E, R>(
+  millis: number,
+  use: (expired?: Effect.Effect<never, Unserved>) => Effect.Effect<A, E, R>
+): Effect.Effect<A, E, R> =>
+  millis === Infinity ? use() : Effect.withFiberRuntime((fiber) => {
+    const expired = Deferred.unsafeMake<never, Unserved>(fiber.id())
+    const expire = (): void => Deferred.unsafeDone(expired, Effect.fail(EXPIRED))
+    const cancel = CallTimer.ofFiber(fiber)(millis, expire)
+    return Effect.ensuring(use(Deferred.await(expired)), Effect.sync(cancel))
+  })
+
+/** Asks for a lease until it is granted, or `maxWait` has passed. */
 const waitFor = (
   name: string,
-  options: Options = {}
+  options: WaitOptions & { readonly timeout?: unknown } = {}
 ): Effect.Effect<Granted, ReadError, Scope.Scope | RaftCache> =>
   Effect.gen(function*() {
     const requests = yield* Requests.ofService
-    const hasTimeout = Predicate.hasProperty(options, "timeout") &&
-      Predicate.isNotNullable(options.timeout)
-    if (hasTimeout && !warned.has(requests)) {
-      warned.add(requests)
-      // A logger that throws must not fail the call.
-      yield* Effect.exit(Effect.logWarning(UNLIMITED))
+    const wanted = yield* check(name, options, CallOptions.leaseWait)
+    const { maxWait, timeout } = options || {}
+    const millis = yield* Arguments.millis("maxWait", maxWait ?? Infinity)
+    if (Predicate.isNotNullable(timeout) && millis === Infinity) {
+      yield* requests.mishaps.warnOnce("lease", UNLIMITED)
     }
-    while (true) {
-      const granted = yield* request(requests, name, options, "Wait")
-      if (Option.isSome(granted)) return granted.value
-    }
+    const granted = yield* millis === 0
+      ? request(requests, name, wanted, "IfFree")
+      : withDeadline(millis, (expired) =>
+        Effect.iterate(Option.none<Granted>(), {
+          while: (found): boolean => Option.isNone(found),
+          body: () => request(requests, name, wanted, "Wait", expired)
+        }))
+    return Option.isSome(granted) ? granted.value : yield* CacheError.unavailable(EXPIRED)
   })
 
 const lossOf = (lease: string, token: number, access: Access): LeaseLost =>
@@ -230,7 +256,7 @@ export const guardOf = ({ name, token }: Grant, { access }: Requests.Requests) =
 
 /**
  * Waits for a lease, and holds it until the scope closes. The cluster grants requests in the order
- * of their arrival. To wait for a limited time, use `Effect.timeoutOption`.
+ * of their arrival. To wait for a limited time, pass `maxWait`.
  *
  * SIGSTOP, a suspended machine or a long synchronous loop can pause a process. The process then
  * learns late that it has lost the lease. `RaftCache.transaction` with the option `lease` is safe
@@ -244,7 +270,7 @@ export const guardOf = ({ name, token }: Grant, { access }: Requests.Requests) =
  */
 export const acquire = (
   name: string,
-  options: Options = {}
+  options: WaitOptions = {}
 ): Effect.Effect<Held, ReadError, Scope.Scope | RaftCache> =>
   Effect.map(waitFor(name, options), ({ held }) => held)
 
@@ -260,7 +286,8 @@ export const acquireIfFree = (
   name: string,
   options: Options = {}
 ): Effect.Effect<Option.Option<Held>, ReadError, Scope.Scope | RaftCache> =>
-  Effect.flatMap(Requests.ofService, (requests) => request(requests, name, options, "IfFree")).pipe(
+  Effect.zip(Requests.ofService, check(name, options)).pipe(
+    Effect.flatMap(([requests, wanted]) => request(requests, name, wanted, "IfFree")),
     Effect.map(Option.map(({ held }) => held))
   )
 
@@ -279,13 +306,13 @@ export const acquireIfAbandoned = (
     const free = yield* acquireIfFree(name, options)
     if (Option.isSome(free)) return free
     const requests = yield* Requests.ofService
-    const logged = (yield* check(name, options)).name
-    if (!requests.leases.isAbandoned(logged)) return Option.none()
+    const wanted = yield* check(name, options)
+    if (!requests.leases.isAbandoned(wanted.name)) return Option.none()
     const scope = yield* Scope.fork(yield* Effect.scope, ExecutionStrategy.sequential)
-    const granted = yield* Scope.extend(request(requests, name, options, "Beside"), scope)
+    const granted = yield* Scope.extend(request(requests, name, wanted, "Beside"), scope)
     // Look again: before this request, the old lease may have ended and gone to another process.
     const lease = Option.map(granted, ({ held }) => held)
-    if (Option.exists(lease, ({ token }) => requests.leases.isAbandoned(logged, token))) {
+    if (Option.exists(lease, ({ token }) => requests.leases.isAbandoned(wanted.name, token))) {
       return lease
     }
     yield* Scope.close(scope, Exit.void)
@@ -303,7 +330,7 @@ export const acquireIfAbandoned = (
 export const hold = <A, E, R>(
   name: string,
   work: (lease: Held) => Effect.Effect<A, E, R>,
-  options?: Options
+  options?: WaitOptions
 ): Effect.Effect<A, E | ReadError | LeaseLost, R | RaftCache> =>
   Effect.gen(function*() {
     const [exit, { held, isLost }] = yield* Effect.scopedWith((scope) =>
@@ -341,6 +368,8 @@ export const singleton = <A, E, R>(
   Effect.gen(function*() {
     const { intake } = yield* Requests.ofService
     yield* intake.check
+    // `hold` would accept `maxWait`, but a singleton never stops waiting.
+    yield* CallOptions.check(options, CallOptions.lease)
     let hasWarned = false
     while (true) {
       let isAsking = true

@@ -1,4 +1,4 @@
-/** Warns of the errors of `cached` and `getOrSet` that no caller sees, at a bounded rate. */
+/** Warns of the errors and likely mistakes that no caller sees, at a bounded rate. */
 import { Cause, Clock, Effect, Predicate } from "effect"
 import { inspect } from "node:util"
 import type { Mishap } from "../access/loading/Mishap.js"
@@ -23,8 +23,21 @@ const describe = (error: unknown): string =>
   Predicate.hasProperty(error, "message") && typeof error.message === "string" && error.message ||
   (typeof error === "string" ? error : inspect(error))
 
+/** A logger that throws must not fail the call. */
+const log = (message: string): Effect.Effect<void> => Effect.exit(Effect.logWarning(message))
+
 export class Mishaps {
   readonly #kinds = new Map<string, { atMillis: number; leftOut: number }>()
+  readonly #mistakes = new Set<string>()
+
+  /** Warns once of each kind of mistake. Kinds must be few. */
+  warnOnce(kind: string, message: string): Effect.Effect<void> {
+    return Effect.suspend(() => {
+      if (this.#mistakes.has(kind)) return Effect.void
+      this.#mistakes.add(kind)
+      return log(message)
+    })
+  }
 
   /** Each kind of mishap in each `place` is logged once in an interval. Places must be few. */
   warn(
@@ -42,10 +55,7 @@ export class Mishaps {
       this.#kinds.set(mishap + place, { atMillis, leftOut: 0 })
       const why = quoted(describe(Cause.squash(cause)))
       const more = last?.leftOut ? ` (and ${last.leftOut} more since the last warning)` : ""
-      // A logger that throws must not fail the call.
-      return Effect.exit(
-        Effect.logWarning(`the value of ${quoted(name)} ${WHAT[mishap]}: ${why}${more}`)
-      )
+      return log(`the value of ${quoted(name)} ${WHAT[mishap]}: ${why}${more}`)
     })
   }
 }

@@ -25,6 +25,9 @@ export interface Held extends Promised.Grant {
 /** Options of a request for a lease. */
 export interface Options extends Shared.Lease<DurationInput> {}
 
+/** Options of `acquire` and `hold`. */
+export interface WaitOptions extends Shared.LeaseWait<DurationInput> {}
+
 /** Fails when the signal of a lease is aborted because the lease was lost. */
 const lossOf = (lost: AbortSignal): Effect.Effect<never, LeaseLost> =>
   Effect.callback((resume) => {
@@ -42,13 +45,13 @@ const lossOf = (lost: AbortSignal): Effect.Effect<never, LeaseLost> =>
 type Common = Promised.CallOptions & Tracing.Observed
 
 const optionsOf = (
-  options: Options | undefined,
+  options: WaitOptions | undefined,
   { signal, [Tracing.observer]: observer }: Common
-): Promised.LeaseOptions =>
+): Promised.LeaseWaitOptions =>
   Calls.merge(
     { [Tracing.observer]: observer },
     options,
-    ({ ttl }) => ({ ttl: Calls.millis(ttl), signal })
+    ({ maxWait, ttl }) => ({ maxWait: Calls.millis(maxWait), ttl: Calls.millis(ttl), signal })
   )
 
 const heldOf = ({ lost, name, token }: Parameters<Promised.Work<unknown>>[0]): Held => ({
@@ -87,7 +90,7 @@ const workOf = <A, E, R>(
  */
 export const acquire = (
   name: string,
-  options?: Options
+  options?: WaitOptions
 ): Effect.Effect<Held, ReadError, Scope.Scope | RaftCache> =>
   Effect.map(
     keep((cache, common) => cache.lease.acquire(name, optionsOf(options, common))),
@@ -119,7 +122,7 @@ export const acquireIfFree = (
 export const hold = <A, E, R>(
   name: string,
   work: (lease: Held) => Effect.Effect<A, E, R>,
-  options?: Options
+  options?: WaitOptions
 ): Effect.Effect<A, E | ReadError | LeaseLost, R | RaftCache> =>
   Calls.requestRunning<Reading | "LeaseLost", E, R>()((cache, common, run) =>
     cache.lease.hold(name, workOf(work, run), optionsOf(options, common))

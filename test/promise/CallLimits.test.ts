@@ -162,7 +162,7 @@ describe("the option timeout of a lease", () => {
       ]
       await sleep(1_000).then(first.release)
       await Promise.all(waiting)
-      expect(logged).toEqual([expect.stringMatching(/timeout does not limit.*signal/)])
+      expect(logged).toEqual([expect.stringMatching(/timeout does not limit.*maxWait/)])
     }))
 
   it.live("is not warned of if it comes from withRequestOptions", () => {
