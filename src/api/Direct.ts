@@ -14,3 +14,6 @@ export interface WithSync<Arguments extends ReadonlyArray<unknown>, A> {
 
 /** The option that says that `signal` stands for an interruption, which takes no write back. */
 export const interrupts: unique symbol = Symbol.for("raftcache/interrupts")
+
+/** The option of `command` that says that the caller repeats a blocking command by itself. */
+export const polls: unique symbol = Symbol.for("raftcache/polls")

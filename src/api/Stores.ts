@@ -8,6 +8,7 @@ export const patient: unique symbol = Symbol.for("raftcache/patient")
 export const stayRegistered: unique symbol = Symbol.for("raftcache/stayRegistered")
 export const track: unique symbol = Symbol.for("raftcache/track")
 export const unref: unique symbol = Symbol.for("raftcache/unref")
+export const warn: unique symbol = Symbol.for("raftcache/warn")
 
 /** How `cached` does without the cluster. */
 export interface Bypass {
@@ -41,6 +42,8 @@ export interface Provider {
   readonly [stayRegistered]?: () => void
   /** From now on, a client keeps its process alive only while it has work. A node always does. */
   readonly [unref]?: () => void
+  /** Logs one warning for each kind. */
+  readonly [warn]?: (kind: string, message: string) => void
 }
 
 /** The cache as an adapter uses it: the option `failFast` does not apply. */

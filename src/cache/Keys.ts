@@ -18,6 +18,9 @@ import * as Requests from "./Requests.js"
 export { changes } from "./Changes.js"
 export type { Change, ChangesOptions, Position } from "./Changes.js"
 
+const STAR = `deletePrefix has deleted nothing, and its prefix ends in "*". A prefix is not a ` +
+  `pattern: leave out the star, as in deletePrefix("user:")`
+
 type Found = Scanned["found"][number]
 
 /** All keys that begin with `prefix`, page by page. */
@@ -71,11 +74,13 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
     const checked = yield* Arguments.key(prefix)
     const requests = yield* Requests.ofService
     const isWanted = Effect.unsafeMakeLatch()
-    return yield* Effect.acquireUseRelease(
+    const deleted = yield* Effect.acquireUseRelease(
       Effect.sync(() => requests.ownWrites.deleting(checked, () => isWanted.unsafeOpen())),
       (deletion) => AsyncContext.keep(remove(requests, checked, deletion, isWanted)),
       ({ end }) => Effect.sync(end)
     )
+    if (deleted === 0 && prefix.endsWith("*")) yield* requests.mishaps.warnOnce("star", STAR)
+    return deleted
   })
 
 /** Scans for the keys, and meanwhile deletes at once those for which a read waits. */

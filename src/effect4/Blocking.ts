@@ -3,12 +3,16 @@
  * command only when there is something to take, so that waiting adds nothing to the log.
  */
 import { Clock, Effect } from "effect-4"
+import * as BlockOption from "../api/BlockOption.js"
+import * as Direct from "../api/Direct.js"
 import type { Reply } from "../promise/index.js"
 import { command } from "./RaftCache.js"
 import * as Splitting from "./Splitting.js"
 import type { Request, Words } from "./Splitting.js"
 
 const POLL_MILLIS = 50
+
+const POLLING: object = { [Direct.polls]: true }
 
 interface Blocking {
   /** Zero means no limit. */
@@ -31,18 +35,9 @@ const lastId = (key: string): Request<string> =>
     (entries) => (entries as Array<[id: string]>)[0]?.[0] ?? "0-0"
   )
 
-/** The number of arguments of the options of `XREAD` and `XREADGROUP`, which may be any word. */
-const ARGUMENTS: Readonly<Record<string, number>> = { GROUP: 2, COUNT: 1, BLOCK: 1 }
-
 const streamRead = (words: Words, isOfGroup: boolean): Request<Blocking | undefined> =>
   Effect.gen(function*() {
-    let [at, timeoutMillis] = [1, NaN]
-    while (at < words.length) {
-      const option = String(words[at++]).toUpperCase()
-      if (option === "STREAMS") break
-      if (option === "BLOCK") timeoutMillis = Number(words[at])
-      at += ARGUMENTS[option] ?? 0
-    }
+    const { at, timeoutMillis } = BlockOption.parse(words)
     const count = (words.length - at) / 2
     if (Number.isNaN(timeoutMillis) || !Number.isInteger(count)) return undefined
     const keys = words.slice(at, at + count)
@@ -95,7 +90,7 @@ export const send = (words: Words, closed: Request<never>): Request<Reply> =>
     const endMillis = (yield* Clock.currentTimeMillis) + (blocking.timeoutMillis || Infinity)
     while (true) {
       const probe = yield* blocking.probe
-      const reply = yield* command(blocking.words)
+      const reply = yield* command(blocking.words, POLLING)
       if (reply !== null) return reply
       do {
         const leftMillis = endMillis - (yield* Clock.currentTimeMillis)

@@ -2,7 +2,7 @@
 import { Cause, Either } from "effect"
 import type { Cancel } from "../access/Access.js"
 import { DOWN } from "../access/loading/Outages.js"
-import { bypass, stayRegistered, track, unref } from "../api/Stores.js"
+import { bypass, stayRegistered, track, unref, warn } from "../api/Stores.js"
 import type { Bypass, Provider } from "../api/Stores.js"
 import * as Arguments from "../cache/Arguments.js"
 import { reportOf } from "../cache/cached/Binding.js"
@@ -96,6 +96,7 @@ export const make = (parts: Parts): Provider => {
   return {
     [bypass]: (prefix) => bypassOf(parts, prefix),
     [track]: parts.pending.track,
+    [warn]: (...warning) => void parts.runUncounted(parts.requests.mishaps.warnOnce(...warning)),
     [unref]: () => parts.requests.unref?.(),
     [stayRegistered]: () => {
       if (needsRow) renewRow(parts.requests)

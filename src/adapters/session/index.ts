@@ -3,7 +3,7 @@
  * session that was loaded is saved by its changes, and only while it exists.
  */
 import { EventEmitter } from "node:events"
-import { stayRegistered, trackOf } from "../../api/Stores.js"
+import { stayRegistered, trackOf, warn } from "../../api/Stores.js"
 import type { Provider } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { entriesOf, partsOf } from "../ManyKeys.js"
@@ -25,7 +25,16 @@ export interface SessionStoreOptions {
 /** If no callback is given, a method returns a promise of the result. */
 export type Callback<A = void> = (error: Error | null, result?: A) => void
 
-const DAY_MILLIS = 24 * 60 * 60 * 1_000
+const MINUTE_MILLIS = 60_000
+const DAY_MILLIS = 24 * 60 * MINUTE_MILLIS
+
+/** A threshold would miss 14 or 30 days in seconds, which are many minutes in milliseconds. */
+const looksLikeSeconds = (ttl: number): boolean => ttl % MINUTE_MILLIS > 0
+
+const secondsWarning = (ttl: number): string =>
+  `the option ttl of SessionStore is in milliseconds, so ${ttl} ends a session after ` +
+  `${ttl / 1_000} seconds if its cookie has no lifetime. If you mean seconds, as in ` +
+  `connect-redis, pass ${ttl} * 1000. A whole number of minutes causes no warning`
 
 const DESTROY: Call = { _tag: "Replace", by: { text: "", ttl: 0 } }
 
@@ -83,8 +92,11 @@ export class SessionStore extends EventEmitter {
     this.#cache = cacheOf(cache)
     this.#prefix = options.prefix ?? "sess:"
     this.#ttlMillis = options.ttl ?? DAY_MILLIS
-    // A save races with the redirect of its request, also the first one on a quiet site.
-    this.#cache.then((opened) => opened[stayRegistered]?.(), () => {})
+    this.#cache.then((opened) => {
+      // A save races with the redirect of its request, also the first one on a quiet site.
+      opened[stayRegistered]?.()
+      if (looksLikeSeconds(this.#ttlMillis)) opened[warn]?.("ttl", secondsWarning(this.#ttlMillis))
+    }, () => {})
   }
 
   get<S = Fields>(id: string, callback?: Callback<S | null>): Promise<S | null> {
