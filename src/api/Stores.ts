@@ -4,8 +4,11 @@
  */
 
 export const bypass: unique symbol = Symbol.for("raftcache/bypass")
+export const patient: unique symbol = Symbol.for("raftcache/patient")
 export const stayRegistered: unique symbol = Symbol.for("raftcache/stayRegistered")
+export const track: unique symbol = Symbol.for("raftcache/track")
 export const unref: unique symbol = Symbol.for("raftcache/unref")
+export const warn: unique symbol = Symbol.for("raftcache/warn")
 
 /** How `cached` does without the cluster. */
 export interface Bypass {
@@ -27,10 +30,25 @@ export interface Bypass {
   }
 }
 
+/** Makes `close` of a client wait for an operation, and accept its calls. Returns the operation. */
+export type Track = <A>(operation: Promise<A>) => Promise<A>
+
 export interface Provider {
+  readonly [track]?: Track
   readonly [bypass]?: (prefix: string) => Bypass
+  /** Only with `failFast`: the methods of the cache without that option. */
+  readonly [patient]?: object | undefined
   /** Without it, a client's first write after a pause takes three round trips. */
   readonly [stayRegistered]?: () => void
   /** From now on, a client keeps its process alive only while it has work. A node always does. */
   readonly [unref]?: () => void
+  /** Logs one warning for each kind. */
+  readonly [warn]?: (kind: string, message: string) => void
 }
+
+/** The cache as an adapter uses it: the option `failFast` does not apply. */
+export const patientOf = <C extends object>(cache: C & Provider): C =>
+  cache[patient] === undefined ? cache : { ...cache, ...cache[patient] }
+
+export const trackOf = (cache: object & Provider): Track =>
+  cache[track] ?? ((operation) => operation)

@@ -3,7 +3,7 @@
  * session that was loaded is saved by its changes, and only while it exists.
  */
 import { EventEmitter } from "node:events"
-import { stayRegistered } from "../../api/Stores.js"
+import { stayRegistered, trackOf, warn } from "../../api/Stores.js"
 import type { Provider } from "../../api/Stores.js"
 import type { OpenCache } from "../../promise/PromiseCache.js"
 import { entriesOf, partsOf } from "../ManyKeys.js"
@@ -25,7 +25,16 @@ export interface SessionStoreOptions {
 /** If no callback is given, a method returns a promise of the result. */
 export type Callback<A = void> = (error: Error | null, result?: A) => void
 
-const DAY_MILLIS = 24 * 60 * 60 * 1_000
+const MINUTE_MILLIS = 60_000
+const DAY_MILLIS = 24 * 60 * MINUTE_MILLIS
+
+/** A threshold would miss 14 or 30 days in seconds, which are many minutes in milliseconds. */
+const looksLikeSeconds = (ttl: number): boolean => ttl % MINUTE_MILLIS > 0
+
+const secondsWarning = (ttl: number): string =>
+  `the option ttl of SessionStore is in milliseconds, so ${ttl} ends a session after ` +
+  `${ttl / 1_000} seconds if its cookie has no lifetime. If you mean seconds, as in ` +
+  `connect-redis, pass ${ttl} * 1000. A whole number of minutes causes no warning`
 
 const DESTROY: Call = { _tag: "Replace", by: { text: "", ttl: 0 } }
 
@@ -83,8 +92,11 @@ export class SessionStore extends EventEmitter {
     this.#cache = cacheOf(cache)
     this.#prefix = options.prefix ?? "sess:"
     this.#ttlMillis = options.ttl ?? DAY_MILLIS
-    // A save races with the redirect of its request, also the first one on a quiet site.
-    this.#cache.then((opened) => opened[stayRegistered]?.(), () => {})
+    this.#cache.then((opened) => {
+      // A save races with the redirect of its request, also the first one on a quiet site.
+      opened[stayRegistered]?.()
+      if (looksLikeSeconds(this.#ttlMillis)) opened[warn]?.("ttl", secondsWarning(this.#ttlMillis))
+    }, () => {})
   }
 
   get<S = Fields>(id: string, callback?: Callback<S | null>): Promise<S | null> {
@@ -199,7 +211,7 @@ export class SessionStore extends EventEmitter {
     const line = this.#lines.get(key) ?? new Line(cache, this.#contention, key)
     this.#lines.set(key, line)
     try {
-      return await line.add(call)
+      return await trackOf(cache)(line.add(call))
     } finally {
       if (this.#lines.get(key)?.underWay.size === 0) this.#lines.delete(key)
     }
@@ -207,9 +219,9 @@ export class SessionStore extends EventEmitter {
 
   /** For work on all sessions, which comes after the calls that are under way. */
   #run<A>(callback: Callback<A> | undefined, work: (cache: OpenCache) => Promise<A>): Promise<A> {
-    const result = this.#cache.then(async (cache) => {
-      await Promise.allSettled([...this.#lines.values()].flatMap(({ underWay }) => [...underWay]))
-      return await work(cache)
+    const result = this.#cache.then((cache) => {
+      const earlier = [...this.#lines.values()].flatMap(({ underWay }) => [...underWay])
+      return trackOf(cache)(Promise.allSettled(earlier).then(() => work(cache)))
     })
     return answer(result, callback)
   }

@@ -38,6 +38,8 @@ export interface Parts extends Pick<Events, "invalidated" | "progressed" | "shed
   readonly network: ClientNetwork["Type"]
   readonly timeoutMillis: number
   readonly limits?: ClientLimits | undefined
+  /** Such a client must also notice an outage soon while it is idle. */
+  readonly failFast?: boolean | undefined
   readonly draw: Draw
   /** The time of a monotonic clock. */
   readonly nowMillis: () => number
@@ -111,7 +113,10 @@ export class Failover {
   get refusal(): Unserved {
     const { message, reason } = (this.#cause ?? this.#left)?.trouble ?? {}
     const isKnown = reason === "Overloaded" || reason === "Behind" || reason === "Stopping"
-    return { _tag: "Refused", reason: isKnown ? reason : "NoLeader", message }
+    if (isKnown) return { _tag: "Refused", reason, message }
+    const { address, hasLeader } = this.connection ?? {}
+    const slow = `the node at ${address} has not answered in time. Try again, or raise the timeout`
+    return { _tag: "Refused", reason: "NoLeader", message: hasLeader ? slow : message }
   }
 
   /** From now on, leaves a silent node in time to renew a lease with this TTL through another. */
@@ -120,12 +125,13 @@ export class Failover {
   }
 
   tick(): void {
-    const { limits, nowMillis, wakeAt } = this.#parts
+    const { failFast, limits, nowMillis, wakeAt } = this.#parts
     if (nowMillis() < this.#dueAtMillis) return wakeAt(this.#dueAtMillis)
     const current = this.#current
     if (current === undefined) return this.#open()
     if (current.isBusy) this.#busyMillis += this.#intervalMillis
-    current.check(this.#intervalMillis, this.#patienceMillis(), limits?.idleHelloMillis)
+    const idleMillis = failFast === true ? this.#patienceMillis() : limits?.idleHelloMillis
+    current.check(this.#intervalMillis, this.#patienceMillis(), idleMillis)
     if (current !== this.#current) return
     if (current.soundMillis >= this.#patienceMillis()) {
       this.#addresses.endRound()
