@@ -8,7 +8,7 @@ import { IS_LONG } from "../Long.js"
 import { turn } from "../Turn.js"
 import { judge, outcomeOf } from "./Oracles.js"
 import { pick, play, playWaves, readBack } from "./Workload.js"
-import type { Round } from "./Workload.js"
+import type { Client, Round } from "./Workload.js"
 import { watchWrites } from "./WritesInvariants.js"
 
 const SEEDS = IS_LONG ? 100 : 3
@@ -22,22 +22,56 @@ const FAULTS: ReadonlyArray<ReadonlyArray<Fault>> = [
 
 const untilReady = (cache: OpenCache): Promise<void> => cache.ready().catch(() => untilReady(cache))
 
+/** Connects a client, which adds each round that it plays to `rounds`. */
+const start = async (
+  cluster: Cluster,
+  rounds: Array<Round>,
+  given: Omit<Client, "leaderAtMillis">
+) => {
+  const client = { ...given, leaderAtMillis: performance.now() }
+  const options = { near: pick(undefined, {}), reads: pick(undefined, "lease", "local") }
+  const cache = await connect({ at: cluster.url, wait: false, ...given, ...options })
+  const round = (phase: Round["phase"], workload = play) => {
+    rounds.push({ prefix: `${rounds.length}:`, phase, client, calls: [] })
+    return workload(cache, rounds.at(-1)!)
+  }
+  const several = (phase: Round["phase"]) => Promise.all([round(phase), round(phase), round(phase)])
+  return { cache, round, several }
+}
+
+/** A client with `failFast` loses all nodes, and later a majority of them. */
+const playOutages = async (cluster: Cluster, rounds: Array<Round>): Promise<void> => {
+  const { cache, round, several } = await start(cluster, rounds, {
+    requestTimeout: 2_000,
+    failFast: true
+  })
+  await untilReady(cache)
+  await round("healthy")
+  for (const lost of [cluster.nodes, cluster.nodes.slice(1)]) {
+    for (const node of lost) await cluster.crash(node)
+    await Promise.all(
+      [0, 1_000, 1_500].map((millis) => cluster.sleep(millis).then(() => round("faults")))
+    )
+    await cluster.sleep("6s")
+    await several("outage")
+    await Promise.all(lost.map((node) => cluster.restart(node)))
+    await cluster.sleep("5s")
+    await untilReady(cache)
+    await round("healthy")
+  }
+  await cache.close()
+}
+
 const playRounds = async (cluster: Cluster): Promise<ReadonlyArray<Round>> => {
   const rounds: Array<Round> = []
-  const start = async (requestTimeout: number) => {
-    const options = { near: pick(undefined, {}), reads: pick(undefined, "lease", "local") }
-    const cache = await connect({ at: cluster.url, wait: false, requestTimeout, ...options })
-    const round = (phase: Round["phase"], workload = play) => {
-      rounds.push({ prefix: `${rounds.length}:`, phase, requestTimeout, calls: [] })
-      return workload(cache, rounds.at(-1)!)
-    }
-    return { cache, round }
-  }
   await Promise.all(
     ["app1", "app2"].map((name) =>
       new Promise<void>((done) =>
         cluster.launch(name, async () => {
-          const { round } = await start(pick(300, 1_000, 5_000, 10_000))
+          const { round } = await start(cluster, rounds, {
+            requestTimeout: pick(300, 1_000, 5_000, 10_000),
+            failFast: pick(true, false)
+          })
           while (rounds.length < ROUNDS_WITH_FAULTS) {
             await Promise.all([round("faults"), round("faults")])
           }
@@ -50,9 +84,10 @@ const playRounds = async (cluster: Cluster): Promise<ReadonlyArray<Round>> => {
   await cluster.sleep("5s")
   await cluster.leader()
   await cluster.on("app3", async () => {
-    const { cache, round } = await start(1_000)
-    const several = (phase: Round["phase"]) =>
-      Promise.all([phase, phase, phase].map((it) => round(it)))
+    const { cache, round, several } = await start(cluster, rounds, {
+      requestTimeout: 1_000,
+      failFast: false
+    })
     await untilReady(cache)
     await several("healthy")
     for (let nth = 0; nth < ROUNDS_WITH_WAVES; nth++) await round("healthy", playWaves)
@@ -66,6 +101,7 @@ const playRounds = async (cluster: Cluster): Promise<ReadonlyArray<Round>> => {
     await cache.close()
     await round("closed")
   })
+  await cluster.on("app4", () => playOutages(cluster, rounds))
   return rounds
 }
 

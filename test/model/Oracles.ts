@@ -6,6 +6,9 @@ import type { State } from "./Methods.js"
 import { revisionIn } from "./Workload.js"
 import type { Call, Round } from "./Workload.js"
 
+/** One turn of the event loop, in virtual time. */
+const AT_ONCE_MILLIS = 1
+
 const isRead = ({ kind }: Call): boolean => kind === "read" || kind === "scan"
 const isOrderedWrite = ({ kind }: Call): boolean => kind === "write" || kind === "deletePrefix"
 
@@ -16,6 +19,9 @@ export const outcomeOf = ({ end, error, input, result }: Call): string => {
   return input.signal?.aborted && error === input.signal.reason ? "Aborted" : String(error)
 }
 
+const hasFailedFast = (call: Call): boolean =>
+  outcomeOf(call) === "Unavailable NoLeader" && String(call.error).includes("(failFast)")
+
 /** Whether the call had a cause to end as it did. */
 const isJustified = (call: Call, round: Round, faults: ReadonlyArray<Fault>): boolean => {
   const { input: { keepTtl, timeout = Infinity, ttl }, millis = 0 } = call
@@ -24,7 +30,16 @@ const isJustified = (call: Call, round: Round, faults: ReadonlyArray<Fault>): bo
   if (call.wasAborted) return outcome === "Aborted"
   if (keepTtl && ttl !== undefined) return outcome === "Invalid"
   if (round.phase === "closed") return outcome === "Unavailable Stopping"
-  const limit = round.phase === "healthy" ? timeout : Math.min(timeout, round.requestTimeout)
+  const { failFast, requestTimeout } = round.client
+  // A node without a leader still serves stale reads.
+  if (round.phase === "outage" && call.input.reads !== "stale") {
+    return millis <= AT_ONCE_MILLIS && (hasFailedFast(call) || outcome === "Aborted")
+  }
+  if (hasFailedFast(call)) {
+    return failFast && round.phase !== "healthy" &&
+      Math.ceil(call.leaderlessMillis!) >= requestTimeout
+  }
+  const limit = round.phase === "healthy" ? timeout : Math.min(timeout, requestTimeout)
   // The clock of the client counts whole milliseconds.
   const isLate = Math.ceil(millis) >= limit
   const causes: Record<string, boolean> = {
@@ -45,7 +60,7 @@ const isJustified = (call: Call, round: Round, faults: ReadonlyArray<Fault>): bo
 const stepsOf = (call: Call, { phase }: Round): Array<Call> => {
   if (call.result === undefined) {
     const isRefused = /^(Unavailable|Invalid)/.test(outcomeOf(call)) && call.kind !== "deletePrefix"
-    const isUnsent = call.wasAborted || phase === "cut off" || phase === "closed"
+    const isUnsent = call.wasAborted || ["cut off", "outage", "closed"].includes(phase)
     if (isRead(call) || isRefused || isUnsent) return []
   }
   if (call.kind !== "deletePrefix") return [call]
@@ -93,6 +108,6 @@ export const judge = (
   const calls = [...round.calls, ...finalReads]
   if (wrong === undefined && hasOrder(calls.flatMap((call) => stepsOf(call, round)))) return
   const problem = wrong ? `no cause for ${describe(wrong)}` : "no order explains the results"
-  const setting = `Phase: ${round.phase}, requestTimeout: ${round.requestTimeout}`
+  const setting = `Phase: ${round.phase}, client: ${JSON.stringify(round.client)}`
   throw new Error([problem, setting, ...calls.map(describe)].join("\n"))
 }

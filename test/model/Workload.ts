@@ -16,15 +16,25 @@ export interface Call extends Method {
   readonly begin: number
   end: number
   millis?: number
+  /** The longest time for which the client can have had no leader when the call ended. */
+  leaderlessMillis?: number
   result?: { readonly value: unknown }
   error?: unknown
+}
+
+export interface Client {
+  readonly requestTimeout: number
+  readonly failFast: boolean
+  /** When it began its last confirmed write, which proves a leader, or else when it started. */
+  leaderAtMillis: number
 }
 
 /** The calls of one client on keys that no other round uses, so that late effects stay visible. */
 export interface Round {
   readonly prefix: string
-  readonly phase: "faults" | "healthy" | "cut off" | "closed"
-  readonly requestTimeout: number
+  /** An `outage` has lasted for several request timeouts, and its client has `failFast`. */
+  readonly phase: "faults" | "healthy" | "cut off" | "outage" | "closed"
+  readonly client: Client
   readonly calls: Array<Call>
 }
 
@@ -44,11 +54,16 @@ const record = async (cache: OpenCache, round: Round, name: string, input: Input
   const wasAborted = input.signal?.aborted === true
   const call: Call = { ...METHODS[name]!, name, input, wasAborted, begin: events++, end: Infinity }
   const beginMillis = performance.now()
+  const { client } = round
+  const { leaderAtMillis } = client
   round.calls.push(call)
   await call.call(cache, input, options)
     .then((value) => call.result = { value }, (error) => call.error = error)
   call.end = events++
   call.millis = performance.now() - beginMillis
+  call.leaderlessMillis = performance.now() - leaderAtMillis
+  if (call.kind !== "write" || call.result === undefined) return
+  client.leaderAtMillis = Math.max(client.leaderAtMillis, beginMillis)
 }
 
 const inputOf = (round: Round, name: string, key = pick(...keysOf(round))): Input => {

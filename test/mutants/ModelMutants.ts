@@ -39,8 +39,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A client that reaches no node reports overload",
     source: "analysis",
     file: "connect/client/Failover.ts",
-    find: "isKnown ? reason : \"NoLeader\"",
-    replace: "isKnown ? reason : \"Overloaded\"",
+    find: "reason: \"NoLeader\", message: hasLeader",
+    replace: "reason: \"Overloaded\", message: hasLeader",
     test
   },
   {
@@ -68,6 +68,52 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "access/OwnWrites.ts",
     find: "done: () => release(length)",
     replace: "done: () => release(Infinity)",
+    test
+  },
+  {
+    id: "MO08",
+    title: "A write that fails fast is sent all the same",
+    source: "analysis",
+    file: "cache/FailFast.ts",
+    find: "refuse(WRITE, answer) ?? patient",
+    replace:
+      "(outage(WRITE) && patient.writeThen(command, () => {}), refuse(WRITE, answer)) ?? patient",
+    test
+  },
+  {
+    id: "MO09",
+    title: "Calls fail fast after half of the request timeout",
+    source: "analysis",
+    file: "connect/client/Session.ts",
+    find: "absence.update(this.#deadline())",
+    replace: "absence.update(this.#deadline(this.#parts.timeoutMillis / 2))",
+    test
+  },
+  {
+    id: "MO10",
+    title: "Calls do not fail fast while the client has a node without a leader",
+    source: "analysis",
+    file: "connect/client/Session.ts",
+    find: "mode === \"stale\" ? this.#noNode : this.#noLeader",
+    replace: "this.#noNode",
+    test
+  },
+  {
+    id: "MO11",
+    title: "Calls still fail fast after the outage",
+    source: "analysis",
+    file: "connect/client/Absence.ts",
+    find: "    if (isPresent) this.#isLong = false\n",
+    replace: "",
+    test
+  },
+  {
+    id: "MO12",
+    title: "Some writes wait in a known outage",
+    source: "analysis",
+    file: "cache/FailFast.ts",
+    find: "    write: writing(patient.write),\n",
+    replace: "",
     test
   }
 ]
