@@ -40,28 +40,6 @@ export interface TlsSettings<S = string> {
   readonly crl?: Pem | ReadonlyArray<Pem> | undefined
 }
 
-/**
- * Is checked only when the server starts. Programs pass these options with many types, and also
- * pass the settings of a server to a client. Only this type lets both compile.
- */
-// oxlint-disable-next-line typescript/no-explicit-any
-type Unchecked = any
-
-/** TLS settings of a server. Beside `caFile`, the first three are ignored, with a warning. */
-export interface TlsServerSettings<S = string> extends TlsSettings<S> {
-  /**
-   * The CAs of clients: a PEM text, its bytes, or a list of them. Unlike `caFile`, this option
-   * alone demands no certificate.
-   */
-  readonly ca?: Unchecked
-  /** If true, clients need a certificate from a CA in `ca`. Public CAs are never trusted. */
-  readonly requestCert?: Unchecked
-  /** If false, all clients are served despite `requestCert`. Default true. */
-  readonly rejectUnauthorized?: Unchecked
-  /** Lists of revoked certificates, or the paths of their files. */
-  readonly crl?: Pem | ReadonlyArray<Pem> | undefined
-}
-
 /** TLS settings of the side that opens the connection. */
 export interface TlsClientSettings<S = string> extends TlsSettings<S> {
   /** The name that the certificates of all nodes must have. Default: the host of each address. */

@@ -4,13 +4,13 @@
  */
 import type { Connection } from "../api/Connection.js"
 import type { Join, MaxMemoryPolicy, NodeOptions, TlsFiles } from "../api/NodeOptions.js"
-import type { TlsServerSettings } from "../api/Tls.js"
+import type { TlsSettings } from "../api/Tls.js"
 import type { CallOptions, Duration } from "./Requests.js"
 
 export type { MaxMemoryPolicy, TlsFiles }
 
 /** TLS of the server for Redis clients. The files are read again when they change. */
-export interface TlsOptions extends TlsFiles, TlsServerSettings {
+export interface TlsOptions extends TlsFiles, TlsSettings {
   readonly certFile: string
   readonly keyFile: string
   /**

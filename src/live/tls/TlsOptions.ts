@@ -2,12 +2,7 @@
  * The options and flags of TLS at Redis ports. The rows are like those of options/OptionTable.ts.
  */
 import { Either, Predicate } from "effect"
-import type {
-  TlsClientSettings,
-  TlsServerSettings,
-  TlsSettings,
-  TlsVersion
-} from "../../api/Tls.js"
+import type { TlsClientSettings, TlsSettings, TlsVersion } from "../../api/Tls.js"
 import * as Flag from "../options/Flag.js"
 import { group } from "../options/OptionCheck.js"
 import type { Kind, Row, Table } from "../options/OptionCheck.js"
@@ -16,7 +11,7 @@ import { CONTEXT_SETTINGS, isPem, isUsable, itemsOf } from "./TlsFiles.js"
 import type { Files, Given } from "./TlsFiles.js"
 
 /** TLS of the server for Redis clients. The files are read again when they change. */
-export interface ServerTls<S = string> extends Files, TlsServerSettings<S> {
+export interface ServerTls<S = string> extends Files, TlsSettings<S> {
   readonly certFile: string
   readonly keyFile: string
   /**
@@ -26,6 +21,16 @@ export interface ServerTls<S = string> extends Files, TlsServerSettings<S> {
   readonly authClients?: "yes" | "no" | "optional" | undefined
   /** With `optional`, clients without TLS are served, too. Default `required`. */
   readonly mode?: "required" | "optional" | undefined
+}
+
+/**
+ * The public types lack these options of Node.js. Programs pass them with many types, and also pass
+ * the settings of a server to a client, so every declaration would break one of the two.
+ */
+export interface GivenServerTls extends ServerTls {
+  readonly ca?: unknown
+  readonly requestCert?: unknown
+  readonly rejectUnauthorized?: unknown
 }
 
 /** To ignore a wrong value of these options would leave connections without protection. */
@@ -132,7 +137,7 @@ export const ofConnect: Kind<Given | boolean> = {
   }
 }
 
-export const server: Table<ServerTls> = {
+export const server: Table<GivenServerTls> = {
   ...files({
     certFile: "server certificate, which enables TLS for clients",
     keyFile: KEY,

@@ -4,15 +4,15 @@
  */
 import { Effect } from "effect"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
-import type { ServerTls } from "../../live/tls/TlsOptions.js"
+import type { GivenServerTls } from "../../live/tls/TlsOptions.js"
 
 /** Node.js serves every client if `rejectUnauthorized` is false, whatever certificate it has. */
-export const modeOf = (tls: ServerTls): NonNullable<ServerTls["authClients"]> =>
+export const modeOf = (tls: GivenServerTls): NonNullable<GivenServerTls["authClients"]> =>
   tls.authClients ??
     (tls.caFile !== undefined || tls.requestCert && tls.rejectUnauthorized !== false ? "yes" : "no")
 
-export const warningsOf = (tls: ServerTls): ReadonlyArray<string> => {
-  const ignored = (names: ReadonlyArray<keyof ServerTls>, why: string) =>
+export const warningsOf = (tls: GivenServerTls): ReadonlyArray<string> => {
+  const ignored = (names: ReadonlyArray<keyof GivenServerTls>, why: string) =>
     names.filter((name) => tls[name] !== undefined)
       .map((name) => `the option tls.${name} is ignored, because ${why}`)
   const unchecked = "clients need no certificate. To demand one, give only caFile, or ca with " +
@@ -28,7 +28,7 @@ export const warningsOf = (tls: ServerTls): ReadonlyArray<string> => {
 }
 
 /** The options `ca` and `crl`, as far as they are in use. Fails with an error message. */
-export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents["context"], string> =>
+export const read = (tls: GivenServerTls): Effect.Effect<TlsFiles.Contents["context"], string> =>
   Effect.gen(function*() {
     if (modeOf(tls) === "no") return {}
     const crl = yield* TlsFiles.readRevocations(tls.crl)
