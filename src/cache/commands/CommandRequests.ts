@@ -28,6 +28,8 @@ const shown = (name: string): string => name.toUpperCase().replace("|", " ")
 export const nameOf = (words: Words): string => shown(Signatures.find(words)?.name ?? "unknown")
 
 const ATOMIC = "For an atomic change, use increment with a ttl, transaction, or a script with EVAL"
+const PUB_SUB = "For pub/sub, call cache.messages.channel(name).subscribe(), or with Effect, " +
+  "Messages.channel(name).subscribe"
 
 /** What the typed API has in place of a command. */
 const REMEDIES = new Map([
@@ -35,7 +37,7 @@ const REMEDIES = new Map([
   ["exec", ATOMIC],
   ["watch", ATOMIC],
   ["ping", "To check the connection, use ready"],
-  ["subscribe", "For pub/sub, call subscribe on a channel from messages()"]
+  ["subscribe", PUB_SUB]
 ])
 
 const GENERAL_REMEDY =

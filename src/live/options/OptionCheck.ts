@@ -4,6 +4,7 @@
  * warnings: an unknown name is ignored, and a wrong value is replaced.
  */
 import { Either, Predicate } from "effect"
+import * as AddressHint from "./AddressHint.js"
 import type { Flag, Syntax } from "./Flag.js"
 import * as Spelling from "./Spelling.js"
 import * as TypedText from "./TypedText.js"
@@ -94,6 +95,9 @@ export const check = <O>(table: Table<O>, given: unknown, entrance: Entrance): O
   const fail = (message: string): string => failure ??= message
   const options = group(table).parse(given, { entrance, name: "", warn, fail })
   if (failure !== undefined) return { options: Either.left(failure), warnings: [] }
+  if ("at" in table && Either.isLeft(options) && /^(at is not set|options:)/.test(options.left)) {
+    return { options: Either.left(AddressHint.messageOf(given)), warnings: [] }
+  }
   return { options: Either.mapLeft(options, TypedText.conceal), warnings }
 }
 
