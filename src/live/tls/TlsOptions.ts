@@ -30,7 +30,7 @@ export interface ServerTls<S = string> extends Files, TlsSettings<S> {
 export interface GivenServerTls extends ServerTls {
   readonly ca?: unknown
   readonly requestCert?: unknown
-  readonly rejectUnauthorized?: unknown
+  readonly rejectUnauthorized?: boolean | undefined
 }
 
 /** To ignore a wrong value of these options would leave connections without protection. */

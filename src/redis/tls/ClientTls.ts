@@ -6,7 +6,7 @@ import { Effect, Option, Struct } from "effect"
 import { logWarnings } from "../../live/NodeOptions.js"
 import * as SystemTime from "../../live/SystemTime.js"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
-import type { ServerTls } from "../../live/tls/TlsOptions.js"
+import type { GivenServerTls, ServerTls } from "../../live/tls/TlsOptions.js"
 import type * as Transport from "../../live/Transport.js"
 import type { Acceptor } from "../../service/Socket.js"
 import { ClearClients } from "./ClearClients.js"
@@ -22,7 +22,7 @@ export const HANDSHAKE_MILLIS = 10_000
 const SPARE_HANDSHAKES = 8
 
 /** Reads the files, and checks that the options fit together. Fails with an error message. */
-export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents, string> => {
+export const read = (tls: GivenServerTls): Effect.Effect<TlsFiles.Contents, string> => {
   if (tls.certFile === undefined || tls.keyFile === undefined) {
     return Effect.fail(
       "TLS needs a certificate (--tls-cert, certFile) and its key (--tls-key, keyFile)"
