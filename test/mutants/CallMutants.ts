@@ -110,8 +110,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A client closes before its calls have ended",
     source: "analysis",
     file: "promise/PendingCalls.ts",
-    find: "if (this.#isDrained()) return resolve",
-    replace: "if (true) return resolve",
+    find: "if (this.#isDrained()) stop()",
+    replace: "stop()",
     test: {
       file: "promise/Closing.medium.test.ts",
       name: "waits for modify, and refuses new calls"
@@ -149,5 +149,128 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "_tag === \"Unavailable\"",
     replace: "false",
     test: { file: "promise/Resuming.medium.test.ts", name: "resumes when the cluster is back" }
+  },
+  {
+    id: "CT01",
+    title: "A client closes before Keyv has passed its calls on",
+    source: "analysis",
+    file: "promise/PendingCalls.ts",
+    find: "loading.turns.first(() => void",
+    replace: "queueMicrotask(() => void",
+    test: { file: "adapters/Closing.medium.test.ts", name: "Keyv: set" }
+  },
+  {
+    id: "CT02",
+    title: "A client closes between two calls of an adapter",
+    source: "analysis",
+    file: "promise/PendingCalls.ts",
+    find: "allSettled(this.#operations)",
+    replace: "allSettled([])",
+    test: { file: "adapters/Closing.medium.test.ts", name: "sessions: a logout after a save" }
+  },
+  {
+    id: "CT03",
+    title: "A busy counter gets no TTL",
+    source: "analysis",
+    file: "cache/KeyRequests.ts",
+    find: "counter.isOverwritten()",
+    replace: "true",
+    test: {
+      file: "promise/Counters.test.ts",
+      name: "at a client sets the TTL, although it overlaps with a refund"
+    }
+  },
+  {
+    id: "CT04",
+    title: "A later write gets the TTL of an increment",
+    source: "analysis",
+    file: "cache/KeyRequests.ts",
+    find: "counter.isOverwritten()",
+    replace: "false",
+    test: {
+      file: "promise/Counters.test.ts",
+      name: "at a client does not give the TTL to a later setMany"
+    }
+  },
+  {
+    id: "CT05",
+    title: "An adapter fails fast",
+    source: "analysis",
+    file: "adapters/Opening.ts",
+    find: "patientOf<OpenCache>(cache)",
+    replace: "cache",
+    test: {
+      file: "promise/FailFast.medium.test.ts",
+      name: "lets invalidations, adapters, leases, streams, ready and status wait"
+    }
+  },
+  {
+    id: "CT06",
+    title: "An adapter of Effect fails fast",
+    source: "analysis",
+    file: "cache/AdapterService.ts",
+    find: "return requests ?",
+    replace: "return false ?",
+    test: {
+      file: "cache/ClientOptions.test.ts",
+      name: "failFast fails calls, but not those of the adapters or invalidations"
+    }
+  },
+  {
+    id: "CT07",
+    title: "A call fails fast in the same turn",
+    source: "analysis",
+    file: "cache/FailFast.ts",
+    find: "loading.turns.first(",
+    replace: "queueMicrotask(",
+    test: {
+      file: "cache/ClientOptions.test.ts",
+      name: "a loop that retries at once lets the event loop run, so the client can reconnect"
+    }
+  },
+  {
+    id: "CT08",
+    title: "A stale read fails fast at a node without a leader",
+    source: "analysis",
+    file: "connect/client/Session.ts",
+    find: "? this.#noNode :",
+    replace: "? this.#noLeader :",
+    test: {
+      file: "promise/FailFast.medium.test.ts",
+      name: "with 2 nodes down, stale reads give: ok"
+    }
+  },
+  {
+    id: "CT09",
+    title: "A pause of the process counts as an outage",
+    source: "analysis",
+    file: "connect/client/Session.ts",
+    find: "part.expire(expiredMillis - busyMillis",
+    replace: "part.expire((part instanceof Absence ? now : expiredMillis) - busyMillis",
+    test: {
+      file: "promise/FailFast.medium.test.ts",
+      name: "does not take a pause of a starting process for an outage"
+    }
+  },
+  {
+    id: "CT10",
+    title: "An idle client notices an outage late",
+    source: "analysis",
+    file: "connect/client/Failover.ts",
+    find: "failFast === true ?",
+    replace: "false ?",
+    test: {
+      file: "promise/FailFast.medium.test.ts",
+      name: "notices while it is idle that its nodes are silent"
+    }
+  },
+  {
+    id: "CT11",
+    title: "The wait for a lease ignores maxWait",
+    source: "analysis",
+    file: "cache/Lease.ts",
+    find: "\"Wait\", expired)",
+    replace: "\"Wait\")",
+    test: { file: "promise/MaxWait.test.ts", name: "releases a grant that races with the deadline" }
   }
 ]

@@ -88,6 +88,13 @@ it.each([2, 3])(
     })
 )
 
+it("notices while it is idle that its nodes are silent", () =>
+  inOutage(0, async (cache, _, cluster) => {
+    await Promise.all(cluster.nodes.map((node) => cluster.pause(node, 10_000)))
+    await cluster.sleep(2_000)
+    expect(await outcomeOf(cache.get("a"))).toBe(AT_ONCE)
+  }, { failFast: true, requestTimeout: 1_000 }))
+
 it("is off by default", () =>
   inOutage(3, async (cache) => {
     expect(await outcomeOf(cache.get("a"))).toBe("Unavailable after 5 s")

@@ -113,10 +113,13 @@ export class Failover {
   get refusal(): Unserved {
     const { message, reason } = (this.#cause ?? this.#left)?.trouble ?? {}
     const isKnown = reason === "Overloaded" || reason === "Behind" || reason === "Stopping"
-    if (isKnown) return { _tag: "Refused", reason, message }
     const { address, hasLeader } = this.connection ?? {}
     const slow = `the node at ${address} has not answered in time. Try again, or raise the timeout`
-    return { _tag: "Refused", reason: "NoLeader", message: hasLeader ? slow : message }
+    return {
+      _tag: "Refused",
+      reason: isKnown ? reason : "NoLeader",
+      message: hasLeader && !isKnown ? slow : message
+    }
   }
 
   /** From now on, leaves a silent node in time to renew a lease with this TTL through another. */
