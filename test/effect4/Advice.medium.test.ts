@@ -8,6 +8,7 @@ import { connect, json } from "../../src/promise/index.js"
 import { serve } from "../entrances/Connected.js"
 
 /** Only a program without types can make most of these mistakes. */
+// oxlint-disable-next-line typescript/no-explicit-any
 type Untyped = any
 
 interface Client {

@@ -39,8 +39,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A client that reaches no node reports overload",
     source: "analysis",
     file: "connect/client/Failover.ts",
-    find: "reason: \"NoLeader\", message: hasLeader",
-    replace: "reason: \"Overloaded\", message: hasLeader",
+    find: "isKnown ? reason : \"NoLeader\"",
+    replace: "isKnown ? reason : \"Overloaded\"",
     test
   },
   {
