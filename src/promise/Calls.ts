@@ -177,6 +177,7 @@ const valuesOf = async function*<A>(
 
 const iterate = <A>(
   runtime: Runtime.Runtime<RaftCache>,
+  pending: PendingCalls,
   stream: Stream.Stream<A, Failure, RaftCache>,
   options: ReadOptions = {}
 ): AsyncIterableIterator<A> => {
@@ -184,7 +185,7 @@ const iterate = <A>(
   const values = valuesOf(runtime, stream, options, left)
   const iterator: AsyncIterableIterator<A> = {
     next: () =>
-      values.next().catch((error: unknown) => {
+      pending.pace(values.next()).catch((error: unknown) => {
         if (error === LEFT) return DONE
         throw error
       }),
@@ -216,11 +217,13 @@ export const runner =
     })
 
 export const make = (runtime: Runtime.Runtime<RaftCache>, pending: PendingCalls): Calls => {
-  const runUncounted = runner(runtime)
+  const start = runner(runtime)
+  const runUncounted: Calls["run"] = (effect, given, form) =>
+    pending.pace(start(effect, given, form))
   const loop: Calls["iterate"] = (stream, given, form) =>
     Either.match(common(given, form), {
-      onLeft: (error) => iterate(runtime, Stream.fail(error)),
-      onRight: (options) => iterate(runtime, stream, options)
+      onLeft: (error) => iterate(runtime, pending, Stream.fail(error)),
+      onRight: (options) => iterate(runtime, pending, stream, options)
     })
   return {
     run: (effect, given, form) => pending.count("plain", () => runUncounted(effect, given, form)),

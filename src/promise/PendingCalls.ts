@@ -36,17 +36,23 @@ export class PendingCalls {
     this.#requests = requests
   }
 
-  /** Rejects in a later turn, or a loop that retries would keep `close` from ending. */
   refusal(): Promise<never> | undefined {
     if (!this.#isClosing || this.#isInLoad()) return undefined
     const failure = CacheError.unavailable(CLOSED)
-    const error = new RaftCacheError(failure._tag, failure.message, failure)
-    return new Promise((_, reject) => {
-      const fail = (): void => reject(error)
-      this.#requests.loading.turns.first(fail)
-      // The turns may end with the client.
-      this.#closed?.then(fail, fail)
-    })
+    return this.pace(Promise.reject(new RaftCacheError(failure._tag, failure.message, failure)))
+  }
+
+  /** During `close`, a call rejects in a later turn, or a loop that retries would block `close`. */
+  pace<A>(call: Promise<A>): Promise<A> {
+    const closed = this.#closed
+    return closed === undefined ? call : call.catch((error: unknown) =>
+      new Promise((_, reject) => {
+        const fail = (): void => reject(error)
+        this.#requests.loading.turns.first(fail)
+        // The turns may end with the client.
+        closed.then(fail, fail)
+      })
+    )
   }
 
   begin(kind: Kind): void {

@@ -126,3 +126,18 @@ it("waits for loads if a timer of a finished loader calls it", () =>
     await loading(cache, () => void after(500).then(cache.close)).get(1)
     expect(await loading(cache, () => after(2_000).then(() => "tea")).get(2)).toBe("tea")
   }))
+
+it.each<[string, (cache: OpenCache) => Promise<unknown>]>([
+  ["a subscription", async (cache) => (await cache.messages.channel("a").subscribe()).next()],
+  ["changes", (cache) => cache.keys.changes("a")[Symbol.asyncIterator]().next()],
+  ["a lock", (cache) => cache.lease.acquireIfFree("a")],
+  ["a singleton", (cache) => cache.lease.singleton("a", never)]
+])("ends although a loop retries %s without a pause", async (_, call) => {
+  const cache = await connect(await serve())
+  let isOpen = true
+  void cache.close().then(() => isOpen = false)
+  for (let tries = 0; tries < 1_000; tries++) {
+    if (!await failureOf(call(cache)).then(() => isOpen)) break
+  }
+  expect(isOpen).toBe(false)
+})
