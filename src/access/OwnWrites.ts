@@ -3,8 +3,10 @@
  * back until the earlier writes of those keys have their answers.
  */
 import { Queue } from "../base/Queue.js"
+import type { Command, Words } from "../contract/Command.js"
 import type { Key } from "../contract/Key.js"
 import * as Signatures from "../contract/Signatures.js"
+import { keyAt } from "../contract/Words.js"
 import type { ReadMode } from "../node/Node.js"
 import type { Access, Answer, Cancel, Failure } from "./Access.js"
 
@@ -45,16 +47,26 @@ export interface Deletion {
   readonly end: () => void
 }
 
+/** Recognizes the request of `setIfAbsent`. */
+const isIfAbsent = (entry: Command, key: Key): boolean => {
+  const [first] = entry._tag === "Transaction" ? entry.watched : []
+  return first?.key === key && first.revision === 0
+}
+
+/** Whether a write only counts, or only adds a key or a TTL that is missing. */
+const keepsCounter = (name: string, words: Words, entry: Command): boolean =>
+  name === "set" && isIfAbsent(entry, keyAt(words, 1)) ||
+  /^(incr|decr|setnx)/.test(name) ||
+  /^(set|p?expire)$/.test(name) && words.some((_, at) => at > 2 && /^nx$/i.test(keyAt(words, at)))
+
 /** A key that is being incremented. */
 export interface Counter {
-  /** Whether the program has since begun a write to the key that is no increment. */
+  /** Whether the program has since begun a write that may replace the counter. */
   readonly isOverwritten: () => boolean
   readonly end: () => void
 }
 
 export class OwnWrites {
-  /** The commands that belong to an increment. */
-  readonly increments = new WeakSet<Uint8Array>()
   readonly #counters = new Map<Key, { calls: number; overwrites: number }>()
   /** The number of writes to all keys, while there are counters. */
   #flushes = 0
@@ -73,7 +85,7 @@ export class OwnWrites {
   through(send: Access["write"]): Access["write"] {
     return (command, answer, watched) => {
       const write: Write = { command, isAnswered: false }
-      if (this.#counters.size > 0 && !this.increments.has(command)) this.#overwrite(command)
+      if (this.#counters.size > 0) this.#overwrite(command)
       this.#writes.add(write)
       this.#undecoded.add(write)
       const withdraw = send(command, (outcome) => {
@@ -176,7 +188,7 @@ export class OwnWrites {
   }
 
   #overwrite(command: Uint8Array): void {
-    const keys = Signatures.writtenKeys(command)
+    const keys = Signatures.writtenKeys(command, keepsCounter)
     if (keys === undefined) this.#flushes++
     for (const key of keys ?? []) {
       const counter = this.#counters.get(key)

@@ -105,11 +105,6 @@ const compareAndSet =
 
 const NO_TTL = -1
 
-const writeIncrement = ({ ownWrites, write }: Requests.Requests, command: Uint8Array) => {
-  ownWrites.increments.add(command)
-  return write(command)
-}
-
 /**
  * Adds `by` to a counter, and sets its TTL if it has none. One transaction creates a missing
  * counter with its TTL, and runs INCRBY. An existing counter without a TTL needs PEXPIRE. That is a
@@ -131,7 +126,7 @@ const countWithin = (
         Command.words("incrby", key, by),
         Command.words("pttl", key)
       ]
-      const { answer, index } = yield* writeIncrement(requests, Requests.transaction(calls))
+      const { answer, index } = yield* requests.write(Requests.transaction(calls))
       const [, sum = answer, ttl] = answer._tag === "List" ? answer.items : []
       if (sum._tag !== "Integer" || ttl?._tag !== "Integer" || ttl.value !== NO_TTL) return sum
       const words = Command.words("pexpire", key, String(ttlMillis), "nx")
@@ -139,7 +134,7 @@ const countWithin = (
         ? Requests.ifRevision(key, index, words)
         : Command.encodeCall(words)
       // The call must not fail, because it has counted. But a refusal would recur for ever.
-      yield* Effect.catchAll(writeIncrement(requests, expire), ({ _tag, message }) =>
+      yield* Effect.catchAll(requests.write(expire), ({ _tag, message }) =>
         _tag === "Invalid"
           ? Effect.logWarning(`increment has not set the TTL: ${message}`)
           : Effect.void)
@@ -158,7 +153,7 @@ const increment = (requests: Requests.Requests): Service["increment"] => (name, 
     const { ttl } = yield* CallOptions.check(options, CallOptions.write)
     const ttlMillis = yield* Arguments.ttlMillis(ttl)
     const sum = ttlMillis === Infinity
-      ? (yield* writeIncrement(requests, Requests.call("incrby", key, String(by)))).answer
+      ? (yield* requests.write(Requests.call("incrby", key, String(by)))).answer
       : yield* countWithin(requests, key, String(by), ttlMillis)
     if (sum._tag === "Error") return yield* CacheError.ofAnswer(sum.message)
     return sum._tag === "Integer" ? Number(sum.value) : by

@@ -29,16 +29,19 @@ export const find: (words: Command.Words) => Signature | undefined = finderOf(al
 
 /**
  * The keys that a client's request or transaction writes, however many. A script counts for those
- * that it declares. Undefined if one of its writes names none.
+ * that it declares. Undefined if one of its writes names none. `ignores` leaves commands out.
  */
-export const writtenKeys = (bytes: Uint8Array): ReadonlyArray<Key> | undefined => {
+export const writtenKeys = (
+  bytes: Uint8Array,
+  ignores?: (name: string, words: Command.Words, entry: Command.Command) => boolean
+): ReadonlyArray<Key> | undefined => {
   const entry = Command.decode(bytes)
-  if (entry?._tag === "Guarded") return writtenKeys(entry.command)
+  if (entry?._tag === "Guarded") return writtenKeys(entry.command, ignores)
   if (entry?._tag !== "Call" && entry?._tag !== "Transaction") return []
   const keys: Array<Key> = []
   for (const words of entry._tag === "Call" ? [entry.words] : entry.calls) {
     const command = find(words)
-    if (command?.kind !== "Write") continue
+    if (command?.kind !== "Write" || ignores?.(command.name, words, entry)) continue
     const indexes = indexesOf(command, words)
     if (indexes.length === 0) return undefined
     for (const at of indexes) keys.push(keyAt(words, at))

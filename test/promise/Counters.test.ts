@@ -20,6 +20,8 @@ describe.each([
 
   it.each<Case>([
     ["a refund", (cache) => cache.increment("n", -1)],
+    ["INCR", (cache) => cache.command(["INCR", "n"])],
+    ["setIfAbsent", (cache) => Promise.all([cache.setIfAbsent("n", "0"), cache.increment("n")])],
     ["an increment with a longer TTL", (cache) => cache.increment("n", 1, { ttl: "1d" })],
     ["writes of two keys", (cache) => Promise.all([cache.set("m", "1"), cache.increment("n")])]
   ])("sets the TTL, although it overlaps with %s", async (_, next) => {
@@ -29,6 +31,7 @@ describe.each([
   it.each<Case>([
     ["set", (cache) => cache.set("n", "5")],
     ["set and increment", (cache) => Promise.all([cache.set("n", "5"), cache.increment("n")])],
+    ["set of the text nx", (cache) => cache.set("n", "nx")],
     ["setMany", (cache) => cache.setMany([["n", "5"]])],
     ["command", (cache) => cache.command(["SET", "n", "5"])],
     ["script without keys", (cache) => cache.command(["EVAL", "redis.call('SET', 'n', 5)", 0])]
