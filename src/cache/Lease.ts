@@ -200,14 +200,18 @@ const EXPIRED: Unserved = {
   timedOut: true
 }
 
+const LEADERLESS: Unserved = { _tag: "Refused", reason: "NoLeader", timedOut: true }
+
 /** Gives `use` an effect that fails after `millis`, unless that is infinite. */
 const withDeadline = <A, E, R>(
+  { hasLeader }: Requests.Requests,
   millis: number,
   use: (expired?: Effect.Effect<never, Unserved>) => Effect.Effect<A, E, R>
 ): Effect.Effect<A, E, R> =>
   millis === Infinity ? use() : Effect.withFiberRuntime((fiber) => {
     const expired = Deferred.unsafeMake<never, Unserved>(fiber.id())
-    const expire = (): void => Deferred.unsafeDone(expired, Effect.fail(EXPIRED))
+    const expire = (): void =>
+      Deferred.unsafeDone(expired, Effect.fail(hasLeader() ? EXPIRED : LEADERLESS))
     const cancel = CallTimer.ofFiber(fiber)(millis, expire)
     return Effect.ensuring(use(Deferred.await(expired)), Effect.sync(cancel))
   })
@@ -227,7 +231,7 @@ const waitFor = (
     }
     const granted = yield* millis === 0
       ? request(requests, name, wanted, "IfFree")
-      : withDeadline(millis, (expired) =>
+      : withDeadline(requests, millis, (expired) =>
         Effect.iterate(Option.none<Granted>(), {
           while: (found): boolean => Option.isNone(found),
           body: () => request(requests, name, wanted, "Wait", expired)

@@ -58,6 +58,13 @@ it("also ends the wait for a silent node, whose late grant is released", () =>
     expect(await other.holders("a")).toEqual([])
   }))
 
+it("does not report a held lease if the cluster is down", () =>
+  run(async (own, _, { crash }) => {
+    await crash("n1")
+    await expect(own.acquire("a", { maxWait: 100 }))
+      .rejects.toMatchObject({ ...EXPIRED, reason: "NoLeader" })
+  }))
+
 it("is refused if it is no duration, and by the calls that it cannot limit", () =>
   run(async (own) => {
     const options: object = { maxWait: 100 }
