@@ -50,11 +50,17 @@ export const open: Opens<[options: Options, waiting?: Waiting]> = (
 export const connect: Opens<
   [options: ClientOptions | string, waiting?: Waiting],
   [options: ClientOptions, waiting?: Waiting]
-> = (given: ClientOptions | string, { signal }: Waiting = {}) => {
-  const options = typeof given === "string" ? { at: given } : given
+> = (given: ClientOptions | string, waiting: Waiting = {}) => {
+  // The error for `connect(port, host)`, which ioredis takes, names both.
+  const isPair = typeof given === "number" && typeof waiting === "string"
+  const options = typeof given === "string"
+    ? { at: given }
+    : isPair
+    ? { port: given, host: waiting }
+    : given
   const outcome = check(ClientTable.client, options, "connect")
   const log = Either.getOrUndefined(outcome.options)?.log
-  return start(Layer.provideMerge(ClientLayer.of(outcome), Opening.logTo(log)), signal)
+  return start(Layer.provideMerge(ClientLayer.of(outcome), Opening.logTo(log)), waiting.signal)
 }
 
 /**

@@ -100,3 +100,12 @@ it("a refusal reaches the caller, or else the log", async () => {
   expect(await counter.increment("n", 1, { ttl: "1 hour" })).toBe(2)
   expect(lines.join()).toContain("increment has not set the TTL: NOPERM")
 })
+
+it.each([
+  [[7000, "cache-0"]],
+  [[["cache-0:7000"]]],
+  [[[{ host: "cache-0", port: 7000 }]]],
+  [[{ sentinels: [{ host: "cache-0", port: 7000 }] }]]
+])("the error for the arguments %j of ioredis names their address", async (given) => {
+  await expect(Reflect.apply(connect, undefined, given)).rejects.toThrow(`{ at: "cache-0:7000" }`)
+})

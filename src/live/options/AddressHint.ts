@@ -4,7 +4,10 @@
 const PLAIN = /^([\w.-]+|\[[\da-f]*:[\da-f]*:[\da-f:]*\]):\d{1,5}$/i
 
 const exampleOf = (given: unknown): string => {
-  const { href, socket, url = href } = Object(given)
+  const { href, sentinels, socket, url = href } = Object(given)
+  const list = sentinels ?? given
+  if (Array.isArray(list)) return exampleOf(list[0])
+  if (typeof given === "string") return PLAIN.test(given) ? `"${given}"` : "url"
   if (url !== undefined) return "url"
   const { host = "localhost", port = 6379 } = Object(
     typeof given === "number" ? { port: given } : socket ?? given
