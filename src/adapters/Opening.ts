@@ -1,5 +1,6 @@
 /** How the adapters with promises are given their cache, and their options. */
-import { patientOf } from "../api/Stores.js"
+import { patient } from "../api/Stores.js"
+import type { Provider } from "../api/Stores.js"
 import type { OpenCache } from "../promise/PromiseCache.js"
 
 /**
@@ -17,8 +18,8 @@ export const cacheOf = (given: Given): Promise<OpenCache> => {
   if (!isCache(given) && typeof Reflect.get(Object(given), "then") !== "function") {
     throw new TypeError(NO_CACHE)
   }
-  const opened = Promise.resolve(given).then((cache) => {
-    if (isCache(cache)) return patientOf<OpenCache>(cache)
+  const opened = Promise.resolve(given).then((cache: OpenCache & Provider) => {
+    if (isCache(cache)) return cache[patient]?.(cache) ?? cache
     throw new TypeError(NO_CACHE)
   })
   opened.catch(() => {})

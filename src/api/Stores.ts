@@ -36,8 +36,8 @@ export type Track = <A>(operation: Promise<A>) => Promise<A>
 export interface Provider {
   readonly [track]?: Track
   readonly [bypass]?: (prefix: string) => Bypass
-  /** Only with `failFast`: the methods of the cache without that option. */
-  readonly [patient]?: object | undefined
+  /** Only with `failFast`: copies the cache, or a wrapper of it, without that option. */
+  readonly [patient]?: <C extends object>(cache: C) => C
   /** Without it, a client's first write after a pause takes three round trips. */
   readonly [stayRegistered]?: () => void
   /** From now on, a client keeps its process alive only while it has work. A node always does. */
@@ -45,10 +45,6 @@ export interface Provider {
   /** Logs one warning for each kind. */
   readonly [warn]?: (kind: string, message: string) => void
 }
-
-/** The cache as an adapter uses it: the option `failFast` does not apply. */
-export const patientOf = <C extends object>(cache: C & Provider): C =>
-  cache[patient] === undefined ? cache : { ...cache, ...cache[patient] }
 
 export const trackOf = (cache: object & Provider): Track =>
   cache[track] ?? ((operation) => operation)

@@ -42,7 +42,7 @@ export const wrap = (patient: Requests, outage: Client["outage"]): Requests => {
   const ofLookups = near && "linearizable"
   return {
     ...patient,
-    failFast: { patient, admit },
+    failFast: { patient, admit, writeRefusal: () => outage(WRITE) },
     write: writing(patient.write),
     commit: writing(patient.commit),
     writeThen: (command, answer) => refuse(WRITE, answer) ?? patient.writeThen(command, answer),

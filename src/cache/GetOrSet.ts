@@ -19,6 +19,7 @@ import * as CacheError from "./CacheError.js"
 import type { Invalid, Undecodable } from "./CacheError.js"
 import type { DurationInput, RaftCache, WriteError } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
+import * as FailFast from "./FailFast.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
@@ -224,7 +225,11 @@ const getOrCompute = <A, E, R>(
     const look = (isLater: boolean) =>
       Effect.flatMap(
         isLater
-          ? requests.read({ _tag: "Fetch", keys: [key], purpose: "Use" }, undefined, true)
+          // Such a look precedes a claim, which is a write.
+          ? Effect.zipRight(
+            requests.failFast?.admit(FailFast.WRITE) ?? Effect.void,
+            requests.read({ _tag: "Fetch", keys: [key], purpose: "Use" }, undefined, true)
+          )
           : requests.lookUp({ _tag: "Fetch", keys: [key], purpose: "Lookup" }, reads),
         (fetched) => foundIn(requests, call, fetched, clock)
       )

@@ -173,6 +173,7 @@ export interface Requests extends Backend, Loading, Sending {
   /** See FailFast.ts. `admit` fails in a known outage, which `ask` and `access` do not. */
   readonly failFast?: {
     readonly patient: Requests
+    readonly writeRefusal: () => Unserved | undefined
     readonly admit: (mode: ReadMode | undefined) => Effect.Effect<void, Unavailable>
   } | undefined
 }

@@ -15,7 +15,8 @@ export const patient: Effect.Effect<Service, never, RaftCache> = Effect.map(
   RaftCache,
   (service) => {
     const cache = service[node] as OpenCache & Stores.Provider | undefined
-    return cache?.[Stores.patient] ? Opening.serviceOf(Stores.patientOf(cache)) : service
+    const copy = cache?.[Stores.patient]?.(cache)
+    return copy === undefined ? service : Opening.serviceOf(copy)
   }
 )
 

@@ -197,7 +197,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "An adapter fails fast",
     source: "analysis",
     file: "adapters/Opening.ts",
-    find: "patientOf<OpenCache>(cache)",
+    find: "cache[patient]?.(cache) ?? cache",
     replace: "cache",
     test: {
       file: "promise/FailFast.medium.test.ts",

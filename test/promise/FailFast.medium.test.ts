@@ -153,3 +153,16 @@ it("does not keep `failing` from failing an adapter", () =>
   inOutage(0, async (cache) => {
     expect(await outcomeOf(PATIENT["logout"]!(failing(cache, "Unavailable")))).toBe(AT_ONCE)
   }))
+
+it("fails the misses of a client with stale reads at once, because they write", () =>
+  inOutage(2, async (cache) => {
+    for (const name of ["getOrSet", "cached"]) {
+      await cache.get("kept")
+      expect(await outcomeOf(ORDINARY[name]!(cache))).toBe(AT_ONCE)
+    }
+  }, { failFast: true, reads: "stale" }))
+
+it("lets an adapter use the methods that the application has replaced", () =>
+  inOutage(0, async (cache) => {
+    expect(await new KeyvStore({ ...cache, get: async () => "own" }).get("a")).toBe("own")
+  }))
