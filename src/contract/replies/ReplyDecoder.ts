@@ -4,12 +4,11 @@
  * (Steps.ts) as it is decoded.
  */
 import * as VarInt from "../../base/bytes/VarInt.js"
-import { finish, STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
+import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
 import type { DeferredReply } from "./DeferredReply.js"
 import * as EncodedReply from "./EncodedReply.js"
 import type { Reply } from "./Reply.js"
-import { ReplyEncoder } from "./ReplyEncoder.js"
 
 export class ReplyDecoder {
   readonly #cursor: VarInt.Cursor
@@ -86,15 +85,4 @@ export class ReplyDecoder {
     }
     yield
   }
-}
-
-/** The encoded reply of a transaction, with all deferred replies inserted. */
-export const complete = (
-  encoded: Uint8Array,
-  deferred: ReadonlyArray<DeferredReply>
-): Uint8Array => {
-  if (deferred.length === 0) return encoded
-  const writer = new ReplyEncoder()
-  finish(new ReplyDecoder(encoded, deferred).all(writer))
-  return writer.take()
 }

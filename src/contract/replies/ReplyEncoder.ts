@@ -14,6 +14,7 @@ import type { DeferredRead, DeferredReply } from "./DeferredReply.js"
 import * as EncodedReply from "./EncodedReply.js"
 import { DROPPED } from "./ErrorTexts.js"
 import type { Reply } from "./Reply.js"
+import { ReplyDecoder } from "./ReplyDecoder.js"
 
 const dropped = EncodedReply.error(DROPPED)
 
@@ -225,4 +226,15 @@ export class ReplyEncoder implements Reply {
     this.#deferred!.push(reply)
     this.#deferredBytes += bytes
   }
+}
+
+/** The encoded reply of a transaction, with all deferred replies inserted. */
+export const complete = (
+  encoded: Uint8Array,
+  deferred: ReadonlyArray<DeferredReply>
+): Uint8Array => {
+  if (deferred.length === 0) return encoded
+  const writer = new ReplyEncoder()
+  Steps.finish(new ReplyDecoder(encoded, deferred).all(writer))
+  return writer.take()
 }

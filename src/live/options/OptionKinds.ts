@@ -4,7 +4,6 @@
  */
 import { Either, Option, Predicate, Redacted } from "effect"
 import * as Members from "../../service/Members.js"
-import * as ClusterSecret from "../tcp/ClusterSecret.js"
 import * as Flag from "./Flag.js"
 import type { Kind } from "./OptionCheck.js"
 import { toBytes, toMillis, toNumber } from "./Quantities.js"
@@ -92,12 +91,13 @@ export const passphrase: Kind<string> = make((given) =>
 )
 
 /** The text of a file of secrets, or a list of its lines. A wrong value is never shown. */
-export const secrets: Kind<ReadonlyArray<string>> = make((given) => {
-  const lines = [reveal(given)].flat().map(reveal)
-  return lines.every(Predicate.isString)
-    ? ClusterSecret.parse(lines.join("\n"))
-    : Either.left("it is neither a string nor a list of strings")
-})
+export const secrets = <A>(parse: (text: string) => Either.Either<A, string>): Kind<A> =>
+  make((given) => {
+    const lines = [reveal(given)].flat().map(reveal)
+    return lines.every(Predicate.isString)
+      ? parse(lines.join("\n"))
+      : Either.left("it is neither a string nor a list of strings")
+  })
 
 export const choice = <A extends string>(choices: ReadonlyArray<A>): Kind<A> => ({
   choices,

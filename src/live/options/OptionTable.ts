@@ -176,7 +176,7 @@ export const table: Table<Checked> = {
         "--sync, the cluster keeps its mode; a new cluster begins with always"
     }
   },
-  secret: { kind: Kinds.secrets, ifWrong: "refuse" },
+  secret: { kind: Kinds.secrets(ClusterSecret.parse), ifWrong: "refuse" },
   clusterTls: {
     kind: Kinds.choice(ClusterSecret.modes),
     ifWrong: "refuse",

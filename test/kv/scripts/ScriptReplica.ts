@@ -2,7 +2,7 @@
 import type * as Steps from "../../../src/base/Steps.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import { complete } from "../../../src/contract/replies/ReplyDecoder.js"
+import { complete } from "../../../src/contract/replies/ReplyEncoder.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import type { Trial } from "../../../src/kv/scripts/Trial.js"
 import { Store } from "../../../src/kv/store/Store.js"

@@ -2,7 +2,7 @@
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import { complete } from "../../../src/contract/replies/ReplyDecoder.js"
+import { complete } from "../../../src/contract/replies/ReplyEncoder.js"
 import * as Limits from "../../../src/kv/Limits.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import type * as Layout from "../../../src/kv/memory/Layout.js"
