@@ -1,5 +1,5 @@
 # A pod that mounts the volume of kubernetes-backup.yaml for an hour, so that you can copy a backup
-# from the volume: see docs/deployment.md.
+# from the volume: see docs/recovery.md.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,4 +1,4 @@
-# A daily backup of the cluster of kubernetes.yaml: see docs/deployment.md.
+# A daily backup of the cluster of kubernetes.yaml: see docs/recovery.md.
 # `kubectl delete -f` with this file also deletes the volume, and with it all backups.
 apiVersion: v1
 kind: PersistentVolumeClaim

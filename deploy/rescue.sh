@@ -1,5 +1,5 @@
 #!/bin/sh
-# Disaster recovery for compose.yaml and kubernetes.yaml: see docs/deployment.md.
+# Disaster recovery for compose.yaml and kubernetes.yaml: see docs/recovery.md.
 #
 # The script deletes no data. It creates a new cluster in a new folder on one volume, and only then
 # renames the old data folders. A node without a data folder can only join a cluster, so an
@@ -38,7 +38,7 @@ POD="{.spec.nodeName},{.metadata.deletionTimestamp},{.metadata.labels.controller
 POD="$POD,{.status.phase}{$STATUS.waiting.reason}{$STATUS.terminated.exitCode},$READY"
 POD="$POD{.status.conditions[?(@.type==\"ContainersReady\")].status},{.spec.$CONTAINER.command}"
 HOST=$READY',{.spec.taints[?(@.effect=="NoSchedule")].key}'
-HOSTS_HELP='See "Hosts that are unreachable" in docs/deployment.md'
+HOSTS_HELP='See "Hosts that are unreachable" in docs/recovery.md'
 
 usage() { echo "$USAGE" >&2 && exit 2; }
 fail() { echo "$*" >&2 && exit 1; }

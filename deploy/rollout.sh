@@ -92,7 +92,7 @@ require_successor() {
     warn_unreadable "the claim of $pod" "it is not being deleted"
   [ -z "$deleted" ] ||
     fail "$pod is kept, because its claim is being deleted, so it would lose its data." \
-      "See \"A pod that lost its volume\" in docs/deployment.md"
+      "See \"A pod that lost its volume\" in docs/recovery.md"
 }
 
 evict() {

@@ -72,6 +72,43 @@ it("every page that the code names exists", () => {
   assert.deepStrictEqual(problems, [])
 })
 
+/** What the messages, alerts and scripts of releases name. Users keep copies of these. */
+const RELEASED: Readonly<Record<string, ReadonlyArray<string>>> = {
+  deployment: ["a-pod-that-lost-its-volume", "hosts-that-are-unreachable"],
+  monitoring: [
+    "a-member-is-down",
+    "a-node-cannot-catch-up",
+    "a-node-is-slow",
+    "the-leader-is-congested",
+    "writes-are-refused",
+    "writes-have-an-unknown-outcome"
+  ],
+  operations: [
+    "a-file-rots-while-the-node-runs",
+    "a-full-disk",
+    "a-lost-data-folder",
+    "a-lost-majority",
+    "a-wrong-clock",
+    "an-entry-stops-every-node",
+    "elections-without-a-failure",
+    "limit-the-memory",
+    "memory-limit-and-eviction",
+    "overload",
+    "replicas-differ"
+  ],
+  redis: ["redis-compatibility"],
+  scripts: ["long-scripts"],
+  security: ["tls-for-clients"],
+  upgrades: ["rolling-upgrade"]
+}
+
+it("every page and heading that a release names still exists", () => {
+  const problems = Object.entries(RELEASED).flatMap(([page, named]) =>
+    named.flatMap((anchor) => problemOf("README.md", `docs/${page}.md#${anchor}`) ?? [])
+  )
+  assert.deepStrictEqual(problems, [])
+})
+
 it("every file that the documentation names exists", () => {
   const named = pages.flatMap((page) =>
     filesNamedIn(read(page)).map((file) => [page, file] as const)

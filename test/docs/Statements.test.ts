@@ -53,10 +53,10 @@ it("the promise to users covers every entry point", () => {
   assert.sameMembers([...promise.match(/raftcache[/\w]*/g)!], entryPoints)
 })
 
-it("only the guide to upgrades names feature levels and older versions", () => {
+it("only the guides to upgrades name feature levels and older versions", () => {
   const mention = /feature level|\blevel \d| (?:before|since|of|version) 0\.\d+\.\d/i
   const pages = guides.filter((page) => !isReference(page) && mention.test(unwrapped(page)))
-  assert.deepStrictEqual(pages, ["docs/upgrades.md"])
+  assert.sameMembers(pages, ["docs/older-versions.md", "docs/upgrades.md"])
 })
 
 it("the index lists every page", () => {

@@ -1,8 +1,8 @@
 /** What an operator types, word for word, but with 127.0.0.x in place of the addresses. */
 import { recipesOf } from "../process/deploy/Recipes.js"
 
-export const blocksOf = (heading: string, page?: string): ReadonlyArray<string> =>
-  recipesOf(heading, page).map((code) => code.replaceAll("10.0.0.", "127.0.0."))
+export const blocksOf = (heading: string): ReadonlyArray<string> =>
+  recipesOf(heading).map((code) => code.replaceAll("10.0.0.", "127.0.0."))
 
 export const IN_PACKAGE = "cd /usr/local/lib/node_modules/raftcache"
 

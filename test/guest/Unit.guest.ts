@@ -145,7 +145,7 @@ describe("the unit, in place of that of 0.5.0", () => {
   it("starts no empty node if the link to the data is gone", async () => {
     await guest.run(STOP, `mv ${DATA} ${PRIVATE}`)
     await expect(guest.run(START)).rejects.toThrow(/Assertion failed/)
-    await guest.run(...blocksOf("Replace the systemd unit", "upgrades"))
+    await guest.run(...blocksOf("Replace the systemd unit"))
     expect(await ask("get greeting")).toBe("hello")
   })
 

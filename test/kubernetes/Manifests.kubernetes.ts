@@ -1,4 +1,4 @@
-/** The manifests, and the recipes of docs/deployment.md for members, volumes and backups. */
+/** The manifests, and the recipes of the manual for members, volumes and backups. */
 import { readdirSync, writeFileSync } from "node:fs"
 import { describe, expect, it } from "vitest"
 import { recipesOf } from "../process/deploy/Recipes.js"

@@ -1,11 +1,15 @@
 /** The commands of the manual, so that tests run them word for word. */
 import { read } from "../../docs/Markdown.js"
 
+const PAGES = ["deployment", "recovery", "older-versions"]
+
 /** The blocks of code between a heading and the next one, without their prompts. */
-export const recipesOf = (heading: string, page = "deployment"): ReadonlyArray<string> => {
-  const sections = read(`docs/${page}.md`).split(/^#+ /m)
-  const section = sections.find((text) => text.startsWith(`${heading}\n`))
-  if (section === undefined) throw new Error(`${page}.md has no section "${heading}"`)
+export const recipesOf = (heading: string): ReadonlyArray<string> => {
+  const [section, ...others] = PAGES.flatMap((page) => read(`docs/${page}.md`).split(/^#+ /m))
+    .filter((text) => text.startsWith(`${heading}\n`))
+  if (section === undefined || others.length > 0) {
+    throw new Error(`The pages ${PAGES.join(", ")} must have exactly one section "${heading}"`)
+  }
   return [...section.matchAll(/^```\w+\n([^]*?)\n```/gm)]
     .map(([, code]) => code!.replace(/^\$ /gm, ""))
 }
