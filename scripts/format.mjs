@@ -45,7 +45,7 @@ const prose = formatterOf(markdown, {
 })
 
 /** The pages of test/reference, whose signatures must not be wrapped. */
-const GENERATED = /^docs.reference.(?!metrics)/
+const GENERATED = /^docs.reference.(?!adapters|caching|client|metrics|simulate)/
 
 const filesIn = (folder, recursive) =>
   readdirSync(join(root, folder), { recursive, withFileTypes: true })
