@@ -2,6 +2,17 @@
  * The requests of the twins' logs. RandomLog.ts fills in the words in capitals, and repeats the
  * words in brackets. Every log that uses a list has its first form. A repeated form is drawn more
  * often.
+ *
+ * The logs have sizes on both sides of these thresholds of src/kv. Above each of them:
+ *
+ * - 44 or 64 bytes, 128 or 512 items: `OBJECT ENCODING` changes, and at 512 the order of a hash.
+ * - 1 KiB, 4 KiB: a list, set, sorted set or stream is not packed; a leaf of its tree is split.
+ * - 3,000 bytes: a HyperLogLog is dense.
+ * - 8 KiB: a hash is not packed.
+ * - 16 KiB: a string is stored outside its record, and its edited copy outlasts the entry.
+ * - 64 KiB: a read runs in steps, and a transaction defers it.
+ * - 2 MiB of work: a script is on trial.
+ * - 1,000 expired keys: the other expired keys wait for removal.
  */
 export interface Forms {
   readonly writes: ReadonlyArray<string>
