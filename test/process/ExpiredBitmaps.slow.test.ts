@@ -1,4 +1,4 @@
-/** The advice "Expired bitmaps" of docs/older-versions.md, for a cluster of 0.7.0 that has diverged. */
+/** "Expired bitmaps" of docs/older-versions.md, for a cluster of 0.7.0 that has diverged. */
 import { afterEach, assert, expect, it } from "@effect/vitest"
 import { renameSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
