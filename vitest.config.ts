@@ -8,7 +8,8 @@
  * The project `client` runs tests of the embedded API again, through `connect`
  * (test/entrances/Connected.ts). The project `restored` runs them, and those of the adapters, with
  * the log indexes of a restored cluster. Those of `test/libraries` need packages of their own,
- * which their commands install.
+ * which their commands install. The project `heap` gives a new worker to the tests that count all
+ * objects on the heap, because a count is much slower in a worker that has run many other files.
  */
 import { availableParallelism } from "node:os"
 import { fileURLToPath } from "node:url"
@@ -17,6 +18,7 @@ import { pageBundle } from "./scripts/page.mjs"
 
 const MEDIUM_TESTS = "test/**/*.medium.test.ts"
 const SLOW_TESTS = "test/**/*.slow.test.ts"
+const HEAP_TESTS = "test/budgets/Retained.slow.test.ts"
 const LIBRARY_TESTS = "test/libraries/*.test.mjs"
 const ENVOY_TESTS = "test/libraries/Envoy.test.mjs"
 const CLIENT_TESTS = [
@@ -66,12 +68,12 @@ export const quick = {
   }
 }
 
-const longer = (name: string, include: Array<string>) => ({
+const longer = (name: string, include: Array<string>, exclude: Array<string> = []) => ({
   plugins: [page],
   test: {
     name,
     include,
-    exclude: [OTHERS_FILES],
+    exclude: [...exclude, OTHERS_FILES],
     setupFiles: ["test/setup.ts"],
     sequence: { groupOrder: 2 },
     testTimeout: 120_000,
@@ -113,7 +115,8 @@ export default defineConfig({
     projects: [
       quick,
       longer("medium", [MEDIUM_TESTS]),
-      longer("slow", [SLOW_TESTS, EXAMPLE_TESTS]),
+      longer("slow", [SLOW_TESTS, EXAMPLE_TESTS], [HEAP_TESTS]),
+      longer("heap", [HEAP_TESTS]),
       { plugins: [page], test: connected("client", CLIENT_TESTS, 1) },
       { plugins: [page, restoredStorage], test: connected("restored", RESTORED_TESTS, 4) },
       withLibraries("libraries", LIBRARY_TESTS, [ENVOY_TESTS]),
