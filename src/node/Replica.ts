@@ -86,6 +86,8 @@ export const make = (
     })
     const snapshots = yield* SnapshotWorker.make(storage, applier, pace, (result) => {
       meters.countSnapshot(result)
+      // A restored snapshot covers every drop so far, so none of them can be taken back.
+      if (result._tag === "Applied") machine.takeDrop?.()
       offer(result)
     })
     const digester = yield* Digester.make(digestPace, isBehind)

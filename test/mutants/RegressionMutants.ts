@@ -53,5 +53,18 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "raft/Assertions.test.ts",
       name: "if it replaces a committed entry after a compaction, but not another one"
     }
+  },
+  {
+    id: "G20",
+    title: "A flush that an installed snapshot covers postpones the next snapshot",
+    source: "raftcache 82c4abb7",
+    application: "types",
+    file: "node/Replica.ts",
+    find: "      if (result._tag === \"Applied\") machine.takeDrop?.()\n",
+    replace: "",
+    test: {
+      file: "node/LogGrowth.medium.test.ts",
+      name: "if it has applied the flush just before a script that it abandons"
+    }
   }
 ]

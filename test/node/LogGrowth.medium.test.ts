@@ -2,6 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
 import * as Command from "../../src/contract/Command.js"
+import { LARGE_BYTES } from "../../src/kv/store/Drops.js"
 import { HOLD_MILLIS } from "../../src/node/SnapshotHold.js"
 import * as States from "../../src/raft/State.js"
 import * as TestCluster from "./TestCluster.js"
@@ -26,6 +27,8 @@ const fill = (cluster: Cluster, id: string, writes: number, keys = writes) =>
   Effect.gen(function*() {
     for (let at = 0; at < writes; at++) yield* elapse(cluster.write(id, set(`${at % keys}`, VALUE)))
   })
+
+const until = (holds: () => boolean) => elapse(Effect.repeat(Effect.sleep(50), { until: holds }))
 
 describe("after a FLUSHALL of 30 KB, a node", () => {
   const flushed = Effect.gen(function*() {
@@ -74,3 +77,46 @@ it.scoped("the flush of a database does not use up the log that another one need
     yield* fill(cluster, "n1", 55, 30)
     expect(cluster.status("n1").snapshotIndex).toBeLessThan(appliedIndex)
   }))
+
+describe("a follower postpones no snapshot for a flush that the leader's snapshot covers", () => {
+  /** `missFlush` must isolate the follower. */
+  const catchUp = (
+    missFlush: (cluster: Cluster, leader: string, follower: string) => Effect.Effect<void>
+  ) =>
+    Effect.gen(function*() {
+      const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 3, limits)
+      const leader = yield* elapse(cluster.leader)
+      const follower = cluster.ids.find((id) => id !== leader)!
+      yield* fill(cluster, leader, 1)
+      yield* missFlush(cluster, leader, follower)
+      yield* fill(cluster, leader, 1)
+      yield* elapse(cluster.snapshot(leader))
+      cluster.hub.heal()
+      const installed = cluster.status(leader).snapshotIndex
+      yield* until(() => cluster.status(follower).appliedIndex >= installed)
+      expect(cluster.status(follower).snapshotIndex).toBe(installed)
+      yield* fill(cluster, leader, 15, 1)
+      expect(cluster.status(follower).snapshotIndex).toBeGreaterThan(installed)
+    })
+
+  it.scoped("if it has applied the flush just before a script that it abandons", () =>
+    catchUp((cluster, leader, follower) =>
+      Effect.gen(function*() {
+        const batch = [call("flushall"), call("eval", "while true do end", "0")]
+        yield* Effect.forkAll(batch.map((command) => cluster.write(leader, command)))
+        yield* until(() => cluster.store(follower).trials.current !== undefined)
+        cluster.hub.isolate(follower)
+        yield* elapse(cluster.write(leader, call("script", "kill")))
+      })
+    ))
+
+  it.scoped("if that snapshot is much smaller than its old data", () =>
+    catchUp((cluster, leader, follower) =>
+      Effect.gen(function*() {
+        cluster.hub.isolate(follower)
+        // Stands for a large store, whose snapshots would take the test many seconds.
+        cluster.store(follower).drops.note(2 * LARGE_BYTES)
+        yield* elapse(cluster.write(leader, call("flushall")))
+      })
+    ))
+})
