@@ -84,6 +84,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const notices = new NoticeOracle(world)
   const compaction = new CompactionOracle(world, replica)
   const backlog = new BacklogOracle(world, replica.machine.trials)
+  const retries = new RetryOracle(world, backlog, replica.machine.trials)
   const queues = new QueueOracle(world, replica.machine)
   const line = new LineOracle(world, replica.machine)
   const ports = Layer.effect(Network, Effect.map(Network, (each) => notices.watch(each))).pipe(
@@ -97,7 +98,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const stepOracles = [
     new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0),
     TailOracle.make(world),
-    new RetryOracle(world, backlog),
+    retries,
     new AbdicationOracle(world),
     ExtensionOracle.make(world),
     new CatchUpOracle(world),
@@ -119,7 +120,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     bounds,
     rest,
     reportApplied: options.reportApplied,
-    watchWrites: (writes) => void (line.writes = writes),
+    watchWrites: (writes) => void (line.writes = retries.writes = writes),
     scrubMillis: scenario.audit?.scrubMillis,
     step: oracles.watchSteps(number, StepOracle.watch(stepOracles, Assertions.step))
   })

@@ -3,22 +3,37 @@
  * chunk of a snapshot. The liveness check at the end of a run rarely notices a missing retry,
  * because a longer timeout, a new snapshot or a new leader usually ends the wait.
  */
+import type { Writes } from "../../../node/requests/Writes.js"
 import type { Action } from "../../../raft/Action.js"
+import type { Index } from "../../../raft/EntryId.js"
 import type { Event, NodeId, Propose } from "../../../raft/Event.js"
 import type { State } from "../../../raft/State.js"
+import * as Proposal from "../../../wire/Proposal.js"
+import type { Machine } from "../../Application.js"
 import type { World } from "../../engine/World.js"
 import type { BacklogOracle } from "./BacklogOracle.js"
 import type { StepOracle, Stepped } from "./StepOracle.js"
 
+interface Refusal {
+  /** In ticks. */
+  readonly at: number
+  readonly isVerdict: boolean
+  /** `Log.unloaded` at that time. */
+  readonly unloaded: Index
+}
+
 export class RetryOracle implements StepOracle {
+  writes: Pick<Writes, "exceedsWindow"> | undefined
   readonly #world: Pick<World, "violate">
   readonly #backlog: BacklogOracle
-  /** The tick at which the Raft core refused this node's latest write. Undefined if it did not. */
-  #refusedAt: number | undefined
+  readonly #trials: Machine["trials"]
+  /** Defined if the Raft core has refused this node's latest write. */
+  #refusal: Refusal | undefined
   /** By follower: the last tick at which the snapshot transfer to it progressed. */
   readonly #transferChangedAt = new Map<NodeId, number>()
 
-  constructor(world: Pick<World, "violate">, backlog: BacklogOracle) {
+  constructor(world: Pick<World, "violate">, backlog: BacklogOracle, trials?: Machine["trials"]) {
+    this.#trials = trials
     this.#backlog = backlog
     this.#world = world
   }
@@ -29,12 +44,12 @@ export class RetryOracle implements StepOracle {
       if (event._tag === "Propose") this.#proposed(after, event, actions)
       this.#checkTransfers(before, event, after, actions)
     } else {
-      this.#refusedAt = undefined
+      this.#refusal = undefined
     }
   }
 
   #proposed(
-    { now }: State,
+    { log: { unloaded }, now }: State,
     { items, together = 1 }: Propose,
     actions: ReadonlyArray<Action>
   ): void {
@@ -42,7 +57,9 @@ export class RetryOracle implements StepOracle {
     const last = items.slice(together - 1).findLast(({ from }) => from === undefined)
     if (last === undefined) return
     const isRefused = actions.some((action) => action._tag === "Reply" && action.ref === last.ref)
-    this.#refusedAt = isRefused ? now : undefined
+    const command = Proposal.decode(last.bytes)?.command
+    const isVerdict = command !== undefined && this.#trials?.isVerdict(command) === true
+    this.#refusal = isRefused ? { at: now, isVerdict, unloaded } : undefined
   }
 
   /**
@@ -51,12 +68,18 @@ export class RetryOracle implements StepOracle {
    * writes to its disk, transfers its leadership, or must take no entries.
    */
   #checkWrites(state: State): void {
-    const { config: { id }, now, transfer, writes } = state
-    if (this.#refusedAt === undefined || now === this.#refusedAt) return
+    const { applied, applying, config: { id }, log, now, transfer, writes } = state
+    if (this.#refusal === undefined || now === this.#refusal.at) return
+    const { at, isVerdict, unloaded } = this.#refusal
+    // Entries that have left the memory may hold another verdict, so the leader first reads them
+    // back (node/Verdicts.ts).
+    if (isVerdict && log.unloaded > unloaded) return
+    // A leader whose window is full first applies its last batch (docs/adr/0052-admission.md).
+    if (!isVerdict && applying > applied && this.writes?.exceedsWindow === true) return
     if (writes.length > 0 || transfer !== undefined || this.#backlog.isFull(state)) return
     this.#world.violate(
       "retried-in-time",
-      `${id} has not retried a write that its Raft core refused ${now - this.#refusedAt} ticks ago`
+      `${id} has not retried a write that its Raft core refused ${now - at} ticks ago`
     )
   }
 

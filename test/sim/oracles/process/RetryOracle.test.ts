@@ -7,6 +7,7 @@ import * as Progress from "../../../../src/raft/replication/Progress.js"
 import * as State from "../../../../src/raft/State.js"
 import { BacklogOracle } from "../../../../src/sim/oracles/process/BacklogOracle.js"
 import { RetryOracle } from "../../../../src/sim/oracles/process/RetryOracle.js"
+import * as Proposal from "../../../../src/wire/Proposal.js"
 import * as Scenarios from "../../Scenarios.js"
 
 const TIMEOUT_TICKS = 10
@@ -23,10 +24,13 @@ const blank = State.boot(
   State.nothing
 )
 
+const [WRITE, VERDICT] = [1, 2]
+const trials = { current: () => undefined, isVerdict: ([kind]: Uint8Array) => kind === VERDICT }
+
 /** A leader whose steps have the results that the test gives them. */
 const makeLeader = () => {
   const world = Scenarios.world()
-  const oracle = new RetryOracle(world, new BacklogOracle(world))
+  const oracle = new RetryOracle(world, new BacklogOracle(world), trials)
   let state: State.State = { ...blank, role: "Leader", term: 1 }
   const step = (event: Event, changes: Partial<State.State> = {}, actions: Array<Action> = []) => {
     const before = state
@@ -34,6 +38,7 @@ const makeLeader = () => {
     oracle.check({ before, event, after: state, actions })
   }
   return {
+    oracle,
     step,
     tick: (count = 1) => step({ _tag: "Tick", count }, { now: state.now + count }),
     violated: () => world.violation?.oracle
@@ -41,10 +46,18 @@ const makeLeader = () => {
 }
 
 describe("a write that the leader has refused", () => {
-  const propose: Event = { _tag: "Propose", items: [{ ref: 1, bytes: Uint8Array.of(1) }] }
-  const refused = (changes: Partial<State.State> = {}) => {
+  const propose = (kind: number): Event => {
+    const position = { client: "0123456789abcdef", epoch: 1, sequence: 1 }
+    const bytes = Proposal.encode({ ...position, command: Uint8Array.of(kind) })
+    return { _tag: "Propose", items: [{ ref: 1, bytes }] }
+  }
+  const refused = (changes: Partial<State.State> = {}, kind = WRITE) => {
     const leader = makeLeader()
-    leader.step(propose, changes, [{ _tag: "Reply", ref: 1, outcome: { _tag: "Overloaded" } }])
+    leader.step(propose(kind), changes, [{
+      _tag: "Reply",
+      ref: 1,
+      outcome: { _tag: "Overloaded" }
+    }])
     leader.tick()
     return leader
   }
@@ -58,7 +71,7 @@ describe("a write that the leader has refused", () => {
 
   it("is done with when it has been proposed again", () => {
     const leader = refused()
-    leader.step(propose)
+    leader.step(propose(WRITE))
     leader.tick()
     assert.isUndefined(leader.violated())
   })
@@ -73,6 +86,32 @@ describe("a write that the leader has refused", () => {
     }
     assert.strictEqual(violated(State.defaultLimits.snapshotBytes), "retried-in-time")
     assert.isUndefined(violated(State.defaultLimits.snapshotBytes + 1))
+  })
+
+  it("may wait for entries that have since left the memory only if it is a verdict", () => {
+    const violated = (kind: number, unloaded: number) => {
+      const leader = refused({}, kind)
+      const log = { unloaded, last: unloaded, outline: [] } as unknown as typeof blank.log
+      leader.step({ _tag: "Persisted", seq: 1 }, { log })
+      leader.tick()
+      return leader.violated()
+    }
+    assert.isUndefined(violated(VERDICT, 1))
+    assert.strictEqual(violated(VERDICT, 0), "retried-in-time")
+    assert.strictEqual(violated(WRITE, 1), "retried-in-time")
+  })
+
+  it("may wait for a batch to be applied only if the window is full, and it is no verdict", () => {
+    const violated = ({ applying = 1, exceedsWindow = true, kind = WRITE }) => {
+      const leader = refused({ applying }, kind)
+      leader.oracle.writes = { exceedsWindow }
+      leader.tick()
+      return leader.violated()
+    }
+    assert.isUndefined(violated({}))
+    assert.strictEqual(violated({ applying: 0 }), "retried-in-time")
+    assert.strictEqual(violated({ exceedsWindow: false }), "retried-in-time")
+    assert.strictEqual(violated({ kind: VERDICT }), "retried-in-time")
   })
 
   it("may wait while the leader writes to its disk", () => {
