@@ -33,6 +33,7 @@ export class World {
   #violation: Violation | undefined
   #progressMicros = 0
   #idleMessages = 0
+  #expectedMessages = 0
 
   constructor(scenario: Scenario, strategy: Strategy, recorded: Range | undefined) {
     this.scenario = scenario
@@ -68,18 +69,25 @@ export class World {
   progressed(): void {
     this.#progressMicros = this.nowMicros
     this.#idleMessages = 0
+    this.#expectedMessages = 0
+  }
+
+  /** Allows so many more messages before the next progress, because a fault causes them. */
+  expectMessages(count: number): void {
+    this.#expectedMessages += count
   }
 
   /**
    * Counts a sent message. Reports a livelock if, since the last progress, far more messages were
-   * sent than heartbeats can explain.
+   * sent than heartbeats and faults can explain.
    */
   sent(): void {
-    if (++this.#idleMessages < IDLE_MESSAGES) return
+    const unexpected = ++this.#idleMessages - this.#expectedMessages
+    if (unexpected < IDLE_MESSAGES) return
     const { heartbeatMillis, nodes } = this.scenario
     const idleMillis = (this.nowMicros - this.#progressMicros) / 1_000
     const heartbeats = 2 * nodes * (1 + idleMillis / heartbeatMillis)
-    if (this.#idleMessages < IDLE_FACTOR * heartbeats) return
+    if (unexpected < IDLE_FACTOR * heartbeats) return
     const messages = `${this.#idleMessages} messages in ${Math.floor(idleMillis)} ms`
     this.violate("livelock", `${messages} without any progress`)
   }

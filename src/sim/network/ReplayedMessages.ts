@@ -2,6 +2,19 @@
  * Records the messages that arrive on a link during an `Echo` fault (faults/Scenario.ts). They are
  * delivered a second time when the last such fault on the link ends.
  */
+import type { Limits } from "../../raft/Limits.js"
+import * as PeerMessage from "../../wire/PeerMessage.js"
+import type { Message } from "./SimHandshake.js"
+
+/**
+ * How many messages a replay may cause. Each old message may be answered. After an old rejection,
+ * the leader may also send its whole window of appends again, and the follower answers each.
+ */
+export const answersTo = (replayed: ReadonlyArray<Message>, limits: Limits): number => {
+  const rejections = replayed.flatMap(({ payload }) => PeerMessage.decode(payload) ?? [])
+    .filter(({ _tag }) => _tag === "AppendRejected")
+  return replayed.length + rejections.length * 2 * limits.inflightAppends
+}
 
 export class ReplayedMessages<A> {
   /** By link: the number of `Echo` faults in progress. */

@@ -22,7 +22,7 @@ import { nodeId } from "../faults/Scenario.js"
 import { Connections } from "./Connections.js"
 import * as Payload from "./Payload.js"
 import * as ReachablePeers from "./ReachablePeers.js"
-import { ReplayedMessages } from "./ReplayedMessages.js"
+import { answersTo, ReplayedMessages } from "./ReplayedMessages.js"
 import type { Endpoint, Message } from "./SimHandshake.js"
 import * as SimHandshake from "./SimHandshake.js"
 import { HELD_LIMIT, Sockets } from "./Sockets.js"
@@ -277,6 +277,7 @@ export class SimNetwork {
     for (const link of links) {
       const messages = this.#replayed.end(this.#link(...link))
       if (messages.length > 0) this.#world.marks.hit("old messages delivered again")
+      this.#world.expectMessages(answersTo(messages, this.#world.scenario.limits))
       for (const message of messages) this.#deliver(message)
     }
   }

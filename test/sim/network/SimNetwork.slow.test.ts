@@ -100,7 +100,7 @@ contract(
 
 /** One process of a node, with the sender, first byte and time of each received message. */
 interface Member {
-  readonly send: (to: number, byte: number) => void
+  readonly send: (to: number, ...bytes: ReadonlyArray<number>) => void
   readonly received: Array<readonly [from: string, byte: number, atMicros: number]>
   readonly unreachable: Array<readonly [peer: string, atMicros: number]>
   readonly connected: Set<string>
@@ -147,7 +147,7 @@ class Bench {
     }
     Effect.runSync(Scope.extend(run(receiver, self), scope))
     return {
-      send: (to, byte) => send(nodeId(to), Uint8Array.of(byte)),
+      send: (to, ...bytes) => send(nodeId(to), Uint8Array.from(bytes)),
       received,
       unreachable,
       connected,
@@ -473,6 +473,48 @@ describe("a link with an echo", () => {
     bench.network.heal([1])
     bench.network.replay([[0, 1]])
     assert.deepStrictEqual(bench.take(), [])
+  })
+})
+
+describe("messages without progress", () => {
+  const LIMIT = 3_000
+  const accepted = { _tag: "AppendAccepted", term: 1, round: 1, match: 1 } as const
+  const hint = { term: 1, index: 1 }
+  const rejected = { _tag: "AppendRejected", term: 1, round: 1, rejected: 2, hint } as const
+
+  const replayed = (...messages: ReadonlyArray<PeerMessage.PeerMessage>) => {
+    const bench = new Bench()
+    bench.network.startRecording([[0, 1]])
+    for (const message of messages) bench.n1.send(1, ...PeerMessage.encode([message]))
+    Scenarios.settle(bench.world)
+    bench.world.progressed()
+    bench.network.replay([[0, 1]])
+    return bench
+  }
+
+  const assertLivelockAt = ({ n2, world }: Bench, count: number) => {
+    for (let sent = 1; sent < count; sent++) n2.send(0, 1)
+    assert.isUndefined(world.violation?.message)
+    n2.send(0, 1)
+    assert.strictEqual(world.violation?.oracle, "livelock")
+  }
+
+  it("are a livelock if they are far more than the heartbeats", () => {
+    assertLivelockAt(new Bench(), LIMIT)
+  })
+
+  it("may include an answer to each replayed message", () => {
+    assertLivelockAt(replayed(accepted, accepted), LIMIT + 2)
+  })
+
+  it("may include a window of appends and their answers for a replayed rejection", () => {
+    assertLivelockAt(replayed(rejected), LIMIT + 1 + 2 * Scenarios.calm.limits.inflightAppends)
+  })
+
+  it("are not explained by a replay before the last progress", () => {
+    const bench = replayed(rejected)
+    bench.world.progressed()
+    assertLivelockAt(bench, LIMIT)
   })
 })
 
