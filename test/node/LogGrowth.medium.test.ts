@@ -6,7 +6,7 @@ import { LARGE_BYTES } from "../../src/kv/store/Drops.js"
 import { HOLD_MILLIS } from "../../src/node/SnapshotHold.js"
 import * as States from "../../src/raft/State.js"
 import * as TestCluster from "./TestCluster.js"
-import { elapse, set } from "./TestCluster.js"
+import { elapse, set, until } from "./TestCluster.js"
 
 const VALUE = "v".repeat(1_000)
 
@@ -27,8 +27,6 @@ const fill = (cluster: Cluster, id: string, writes: number, keys = writes) =>
   Effect.gen(function*() {
     for (let at = 0; at < writes; at++) yield* elapse(cluster.write(id, set(`${at % keys}`, VALUE)))
   })
-
-const until = (holds: () => boolean) => elapse(Effect.repeat(Effect.sleep(50), { until: holds }))
 
 describe("after a FLUSHALL of 30 KB, a node", () => {
   const flushed = Effect.gen(function*() {

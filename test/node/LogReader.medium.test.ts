@@ -5,7 +5,7 @@ import * as Command from "../../src/contract/Command.js"
 import { defaultLimits } from "../../src/raft/State.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
 import * as TestCluster from "./TestCluster.js"
-import { elapse, increment, told } from "./TestCluster.js"
+import { elapse, increment, told, until } from "./TestCluster.js"
 
 type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
 
@@ -15,8 +15,6 @@ const WRITES = 80
 const SEGMENT = "000000000002.log"
 
 const call = (...words: ReadonlyArray<string>) => Command.encodeCall(Command.words(...words))
-
-const until = (holds: () => boolean) => elapse(Effect.repeat(Effect.sleep(50), { until: holds }))
 
 const count = (cluster: Cluster, id: string) =>
   Effect.forEach(

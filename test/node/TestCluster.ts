@@ -59,6 +59,9 @@ export const elapse = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
     return yield* Fiber.join(fiber)
   })
 
+export const until = (holds: () => boolean) =>
+  elapse(Effect.repeat(Effect.sleep(50), { until: holds }))
+
 export const set = (key: string, value: string): Uint8Array =>
   Command.encodeCall(Command.words("set", key, value))
 

@@ -9,7 +9,7 @@ import * as Timeouts from "../../src/node/Timeouts.js"
 import * as States from "../../src/raft/State.js"
 import { PENDING_BYTES } from "../../src/service/RequestRules.js"
 import * as TestCluster from "./TestCluster.js"
-import { elapse, increment, told } from "./TestCluster.js"
+import { elapse, increment, told, until } from "./TestCluster.js"
 
 const call = (...words: ReadonlyArray<string>) => Command.encodeCall(Command.words(...words))
 
@@ -25,8 +25,6 @@ const errorOf = (outcome: WriteOutcome): string => {
   const answer = outcome._tag === "Done" ? EncodedReply.read(outcome.answer) : undefined
   return answer?._tag === "Error" ? answer.message : told(outcome)
 }
-
-const until = (holds: () => boolean) => elapse(Effect.repeat(Effect.sleep(50), { until: holds }))
 
 const onTrial = (cluster: Cluster, ids = cluster.ids) =>
   until(() => ids.every((id) => cluster.store(id).trials.current !== undefined))
