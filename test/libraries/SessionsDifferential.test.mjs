@@ -79,6 +79,7 @@ const serve = async (store) => {
     .get("/login", passport.authenticate("local", redirects))
     .get("/logout", (request, response) => request.logout(() => response.redirect("/")))
     .get("/leave", (request, response) => (request.session.destroy(), response.redirect("/")))
+    .get("/end", (request, response) => request.session.destroy(() => response.redirect("/")))
     .get("/add", ({ session }, response) => {
       session.cart = (session.cart ?? 0) + 1
       response.redirect("/")
@@ -109,28 +110,34 @@ const serve = async (store) => {
   return `http://127.0.0.1:${server.address().port}`
 }
 
-/** As a browser, it follows a redirect before the body has come, to the last server. */
+/**
+ * Follows each redirect to the last server. If there is only one, it does not wait for the body,
+ * like a browser. But neither store waits for the write of another instance, so with several
+ * servers it waits for the body, which ends after the write.
+ */
 const flow = async (urls) => {
+  const waits = urls.length > 1
   let cookie = ""
   const go = async (path) => {
     const url = urls.at(path === "/" ? -1 : 0) + path
     const response = await fetch(url, { headers: { cookie }, redirect: "manual" })
     cookie = response.headers.get("set-cookie")?.split(";")[0] ?? cookie
     const target = response.headers.get("location")
-    return target === null ? response.text() : (await Promise.all([go(target), response.text()]))[0]
+    const body = response.text()
+    if (waits) await body
+    return target === null ? body : (await Promise.all([go(target), body]))[0]
   }
   const seen = []
   const login = "/login?username=ann&password="
   for (const path of [`${login}no`, "/", `${login}right`, "/add", "/add"]) seen.push(await go(path))
   const socket = closing(io(urls[0], { transports: ["websocket"], extraHeaders: { cookie } }))
-  for (const path of ["/add", "/logout", `${login}right`, "/leave"]) {
+  for (const path of ["/add", "/logout", `${login}right`, waits ? "/end" : "/leave"]) {
     seen.push(await socket.emitWithAck("add"), await go(path))
   }
   return seen
 }
 
-/** Neither store waits for the save of another instance, so the one that reads is further away. */
-it.each([[[10]], [[40, 80]]])(
+it.each([[[10]], [[40, 10]]])(
   "passport, connect-flash and socket.io see the same, with instances at %j ms",
   async (delays) => {
     const seen = []
