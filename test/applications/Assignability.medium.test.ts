@@ -1,6 +1,7 @@
 /**
- * The types of 0.8.0 and the built ones are assignable in both directions. Programs use a cache,
- * but also mock and wrap it, so even a new required method or a more precise result breaks some.
+ * The types of the last releases and the built ones are assignable in both directions. Programs use
+ * a cache, but also mock and wrap it, so even a new required method or a more precise result breaks
+ * some.
  */
 import { execFileSync } from "node:child_process"
 import {
@@ -17,7 +18,7 @@ import { expect, it, onTestFinished } from "vitest"
 import { checkOut } from "../process/ReleasedProgram.js"
 import { compileIn, withApplication } from "./ApplicationFolder.js"
 
-const RELEASE = "82c4abb7"
+const RELEASES = ["82c4abb7", "434ff92e"]
 
 const ofFunction = (type: string) => [type, `Parameters<${type}>`, `Awaited<ReturnType<${type}>>`]
 
@@ -95,30 +96,33 @@ const compare = (folder: string, version: string, compared: Partial<typeof COMPA
   writeFileSync(join(folder, `${version}.ts`), rows.map((head) => `${head} => it;\n`).join(""))
 }
 
-it("the types of 0.8.0 and the built ones are assignable to each other", (context) => {
-  const sources = checkOut(context, RELEASE)
-  onTestFinished(() => rmSync(sources, { recursive: true }))
-  withApplication(["effect", "@types/node"], (folder) => {
-    const at = (path: string) => join(folder, path)
-    emitDeclarations(sources, at("released"))
-    renameSync(at("node_modules/raftcache/dist/types"), at("built"))
-    // One run of the compiler covers both versions of Effect, and the planted changes.
-    symlinkSync(join(sources, "node_modules/effect-4"), at("node_modules/effect-4"))
-    edit(at("built/effect4"), (text) => text.replace(/"effect(?=["/])/g, `"effect-4`))
-    for (const version of ["released", "built"]) edit(at(version), structural)
-    compare(folder, "built", COMPARED)
-    for (const [nth, [type, old, changed]] of PLANTED.entries()) {
-      for (const part of ["api", "promise"]) {
-        cpSync(at(`released/${part}`), at(`planted${nth}/${part}`), { recursive: true })
+it.for(RELEASES)(
+  "the types of %s and the built ones are mutually assignable",
+  (commit, context) => {
+    const sources = checkOut(context, commit)
+    onTestFinished(() => rmSync(sources, { recursive: true }))
+    withApplication(["effect", "@types/node"], (folder) => {
+      const at = (path: string) => join(folder, path)
+      emitDeclarations(sources, at("released"))
+      renameSync(at("node_modules/raftcache/dist/types"), at("built"))
+      // One run of the compiler covers both versions of Effect, and the planted changes.
+      symlinkSync(join(sources, "node_modules/effect-4"), at("node_modules/effect-4"))
+      edit(at("built/effect4"), (text) => text.replace(/"effect(?=["/])/g, `"effect-4`))
+      for (const version of ["released", "built"]) edit(at(version), structural)
+      compare(folder, "built", COMPARED)
+      for (const [nth, [type, old, changed]] of PLANTED.entries()) {
+        for (const part of ["api", "promise"]) {
+          cpSync(at(`released/${part}`), at(`planted${nth}/${part}`), { recursive: true })
+        }
+        edit(at(`planted${nth}`), (text) => text.replace(old, changed))
+        compare(folder, `planted${nth}`, { "promise/index": [type] })
       }
-      edit(at(`planted${nth}`), (text) => text.replace(old, changed))
-      compare(folder, `planted${nth}`, { "promise/index": [type] })
-    }
 
-    const errors = compileIn(folder).split(/^(?=\S)/m)
-    expect(errors.filter((error) => !error.startsWith("planted")).join("")).toBe("")
-    expect(errors).toEqual(
-      PLANTED.map((_, nth) => expect.stringMatching(`^planted${nth}.*TS2(322|741)`))
-    )
-  })
-})
+      const errors = compileIn(folder).split(/^(?=\S)/m)
+      expect(errors.filter((error) => !error.startsWith("planted")).join("")).toBe("")
+      expect(errors).toEqual(
+        PLANTED.map((_, nth) => expect.stringMatching(`^planted${nth}.*TS2(322|741)`))
+      )
+    })
+  }
+)

@@ -19,7 +19,9 @@ it.each([
   ["a33fc930", ["effect-4", "esbuild"]],
   ["c4e1350b", ["effect"]],
   ["82c4abb7/effect3", ["effect"]],
-  ["82c4abb7/effect4", ["effect-4"]]
+  ["82c4abb7/effect4", ["effect-4"]],
+  ["434ff92e/effect3", ["effect"]],
+  ["434ff92e/effect4", ["effect-4"]]
 ])("the application %s compiles and runs", async (name, packages) => {
   const ports = await freePorts(2)
   withApplication(["@types/node", ...packages], (folder) => {

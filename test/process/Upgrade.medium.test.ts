@@ -5,4 +5,4 @@ import { testUpgradeFrom } from "./UpgradeWithClients.js"
 
 afterEach(cleanUp)
 
-testUpgradeFrom("82c4abb7", { hasSameLevel: true })
+testUpgradeFrom("434ff92e", { hasSameLevel: true })
