@@ -162,6 +162,8 @@ const foundIn = <A>(
   return Either.map(
     KeyRequests.entryOf(call.name, stored),
     Option.flatMap((entry) => {
+      // As a stale value, it would be refreshed after the call even without `staleFor`.
+      if (leftMillis <= 0) return Option.none()
       const text = KeyRequests.textOf(entry)
       const value = call.codec.decode(text)
       if (Either.isLeft(value) && call.codec.isOlder?.(text) === true) return Option.none()

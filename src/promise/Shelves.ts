@@ -47,6 +47,8 @@ class Shelf implements Api.Shelf {
     this.#requests = requests
     this.#settings = {
       ...orThrow(Settings.check({ ...given, ttl: 0, load: () => {} })),
+      // Each item has its own `staleMillis`.
+      loadsWithinCall: false,
       pack: (item) => packedOf(item as Api.Item),
       unpack: ({ payload }) => payload
     }

@@ -11,7 +11,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
-      name: "with writes of 2000 ms, a miss waits a second, and its key is stored later"
+      name:
+        "with staleFor and writes of 2000 ms, a miss waits a second, and its key is stored later"
     }
   },
   {
@@ -23,7 +24,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "flight.state.purpose === \"Revalidation\") continue",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
-      name: "with writes of 2000 ms, a miss waits a second, and its key is stored later"
+      name:
+        "with staleFor and writes of 2000 ms, a miss waits a second, and its key is stored later"
     }
   },
   {
@@ -35,7 +37,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "isRevalidation(flights[0]!)",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
-      name: "with writes of 2000 ms, a miss waits a second, and its key is stored later"
+      name:
+        "with staleFor and writes of 2000 ms, a miss waits a second, and its key is stored later"
     }
   },
   {
@@ -184,11 +187,11 @@ export const mutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "SW16",
-    title: "A loader of cachedCalls runs again after its call has returned",
+    title: "The first slow miss of cachedCalls is not stored",
     source: "analysis",
     file: "access/loading/Flights.ts",
-    find: "this.#definition.loadsWithinCall",
-    replace: "false",
+    find: "awaitsClaim || ",
+    replace: "",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
       name: "a loader of cachedCalls runs once and within its call, which waits only for the claim"

@@ -9,6 +9,7 @@ import type { RealCache } from "../../src/promise/index.js"
 import { simulate } from "../../src/testing/promise/index.js"
 
 const OPTIONS = { prefix: "p:", ttl: "1h", onError: () => {} } as const
+const STALE = { ...OPTIONS, staleFor: "1m" } as const
 const PATIENCE_MILLIS = 1_200
 
 const sleep = (millis: number) => new Promise((done) => setTimeout(done, millis))
@@ -55,12 +56,12 @@ const withSlowWrites = (millis: number, test: (setting: Setting) => Promise<void
 }
 
 it.each([1_200, 2_000])(
-  "with writes of %i ms, a miss waits a second, and its key is stored later",
+  "with staleFor and writes of %i ms, a miss waits a second, and its key is stored later",
   (millis) =>
     withSlowWrites(millis, async ({ cache }) => {
       let loads = 0
       const { get } = cache.cached({
-        ...OPTIONS,
+        ...STALE,
         load: (_: number, { signal }) => sleep(10).then(() => signal.aborted ? 0 : ++loads)
       })
       expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
@@ -69,10 +70,38 @@ it.each([1_200, 2_000])(
     })
 )
 
+it.each(["load", "loadMany"])(
+  "without staleFor, %s runs once for each call, and a repeated miss is stored",
+  (name) =>
+    withSlowWrites(2_000, async ({ cache }) => {
+      let loads = 0
+      const loaders = { load: () => ++loads, loadMany: () => new Map([[1, ++loads]]) }
+      const { get } = cache.cached({
+        ...OPTIONS,
+        tags: () => ["t"],
+        [name]: loaders[name as "load"]
+      })
+      expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
+      await sleep(6_000)
+      expect([loads, await cache.get("p:1")]).toEqual([1, undefined])
+      expect(await millisOf(get(1))).toBeLessThan(2_000 + PATIENCE_MILLIS)
+      await sleep(6_000)
+      expect([await get(1), loads]).toEqual([2, 2])
+    })
+)
+
+it("a miss does not wait for the claim of a slow refresh", () =>
+  withSlowWrites(2_000, async ({ cache }) => {
+    const { get, refresh } = cache.cached({ ...OPTIONS, load: () => "tea" })
+    const refreshed = refresh(1)
+    expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
+    expect([await refreshed, await cache.ttl("p:1")]).toEqual(["tea", expect.any(Number)])
+  }))
+
 it("the callers of a hot key wait a second, and share one load in that time", () =>
   withSlowWrites(3_500, async ({ cache }) => {
     const load = vi.fn<() => string>(() => "tea")
-    const { get } = cache.cachedCalls({ ...OPTIONS, staleFor: "1m" })
+    const { get } = cache.cachedCalls(STALE)
     const waits = await Promise.all(
       Array.from({ length: 100 }, (_, at) => sleep(50 * at).then(() => millisOf(get("1", load))))
     )
@@ -93,7 +122,7 @@ it("a loader of cachedCalls runs once and within its call, which waits only for 
 it("a slow load is not repeated, neither while a claim waits nor after it has failed", () =>
   withSlowWrites(3_500, async ({ cache }) => {
     const load = vi.fn<() => Promise<unknown>>(() => sleep(3_000))
-    await cache.cached({ ...OPTIONS, load }).get(1, { timeout: 2_500 })
+    await cache.cached({ ...STALE, load }).get(1, { timeout: 2_500 })
     expect(load).toHaveBeenCalledTimes(1)
   }))
 
@@ -101,7 +130,7 @@ it("a slow fill serves no caller that follows an invalidation", () =>
   withSlowWrites(2_000, async ({ cache, url }) => {
     let version = 1
     const load = (seen = version) => sleep(500).then(() => seen)
-    const { get } = cache.cached({ ...OPTIONS, load: () => load(), tags: () => ["t"] })
+    const { get } = cache.cached({ ...STALE, load: () => load(), tags: () => ["t"] })
     const other = await connect(url)
     await other.set("session", "open")
     await get(1)
@@ -134,7 +163,7 @@ it("batches wait a second, stay whole, and drop the claims that could not be sen
   withSlowWrites(1_500, async ({ cache }) => {
     const sizes: Array<number> = []
     const { getMany } = cache.cached({
-      ...OPTIONS,
+      ...STALE,
       loadMany: (ids: ReadonlyArray<string>) => (sizes.push(ids.length), new Map<string, string>())
     })
     const batches = ["a", "b", "c"].map((name) =>

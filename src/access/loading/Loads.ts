@@ -5,7 +5,7 @@
 import { Cause, Exit } from "effect"
 import type { Cancel } from "../Access.js"
 import type { Event } from "./Flight.js"
-import { hasCallers, report, waitsFor } from "./Lines.js"
+import { hasCallers, hostOf, report, waitsFor } from "./Lines.js"
 import type { Caller, Flight } from "./Lines.js"
 import { Load } from "./Load.js"
 import { SLOW_REFRESH } from "./Mishap.js"
@@ -152,7 +152,21 @@ export class Loads {
     return this.#cluster.alarms.after(millis, () => this.#cluster.turns.later(work))
   }
 
-  #begin(ready: ReadonlyArray<Flight>): void {
+  /**
+   * A load may use resources that end with its call, such as a pooled connection. So if the owner
+   * has gone, this starts the flight again for a caller that still waits, and returns false.
+   */
+  #keepsOwner(flight: Flight): boolean {
+    const host = hostOf(flight)
+    if (isBackground(flight) || host?.caller === flight.owner) return true
+    this.#groups.get(flight.owner)?.flights.delete(flight)
+    if (host === undefined) this.#parts.step(flight, { _tag: "Abandoned" })
+    else this.start(Object.assign(flight, { owner: host.caller, id: host.id }))
+    return false
+  }
+
+  #begin(given: ReadonlyArray<Flight>): void {
+    const ready = given.filter((flight) => this.#keepsOwner(flight))
     this.#parts.checkIds(ready)
     const flights = ready.filter(({ state }) => state.phase === "Loading")
     if (flights.length === 0) return

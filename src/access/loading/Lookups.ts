@@ -225,6 +225,9 @@ export class Lookups {
       return { _tag: "Miss", revision }
     }
     const envelope = Envelope.open(head, value, expiresAtMillis)
-    return { _tag: "Hit", envelope, isFresh: envelope.freshUntilMillis > nowMillis, revision }
+    const isFresh = envelope.freshUntilMillis > nowMillis
+    return isFresh || !this.#definition.loadsWithinCall
+      ? { _tag: "Hit", envelope, isFresh, revision }
+      : { _tag: "Miss", revision }
   }
 }

@@ -2,7 +2,7 @@
  * Checks the promise of `cached`: a `get` that begins after an invalidation has returned gets no
  * value whose load began before that invalidation. In its own process, that also holds for an
  * invalidation that has failed. A refresh counts as an invalidation of its key, if its value can be
- * stored and no error was reported.
+ * stored and no error was reported. And without `staleFor`, no load begins after its call.
  */
 import type { Invalidation } from "../../access/loading/Unsent.js"
 import type { Key } from "../../contract/Key.js"
@@ -65,6 +65,13 @@ export class LoadOracle {
   refreshed(key: Key, version: number): void {
     const invalidation: Invalidation = { _tag: "Keys", keys: [key] }
     this.#ended.push({ invalidation, version, failedIn: undefined, micros: this.#world.nowMicros })
+  }
+
+  loadedLate({ name }: Asker, ids: ReadonlyArray<unknown>): void {
+    this.#world.violate(
+      "load-within-call",
+      `${name} began to load ${ids} for a call that had ended`
+    )
   }
 
   /** Call the result with each value. */

@@ -86,6 +86,7 @@ const definitionOf = (dice: Dice): Definition => ({
   loadsMany: dice.chance(500),
   failsIfUnavailable: dice.chance(200),
   maxWaitMillis: dice.oneOf([100, 1_000]),
+  loadsWithinCall: dice.chance(300),
   retryAfterMillis: 100,
   meter: () => {}
 })
@@ -132,6 +133,7 @@ export class LoadProgram {
   readonly #parts: Parts
   readonly #shared: LoadingProcess.Process
   readonly #loader: Loader
+  readonly #loadsWithinCall: boolean
   readonly #send: Send
   readonly #fork: (work: Effect.Effect<void>) => void
   /** How many errors were reported in this process. */
@@ -140,24 +142,26 @@ export class LoadProgram {
   private constructor(
     parts: Parts,
     shared: LoadingProcess.Process,
-    loader: Loader,
+    cluster: Cluster,
     fork: (work: Effect.Effect<void>) => void
   ) {
     this.#parts = parts
     this.#shared = shared
-    this.#loader = loader
+    const definition = definitionOf(parts.dice)
+    this.#loader = new Loader(cluster, definition)
+    this.#loadsWithinCall = definition.loadsWithinCall === true
     this.#send = sendOf(parts)
     this.#fork = fork
   }
 
   static make(parts: Parts): Effect.Effect<LoadProgram, never, Scope.Scope> {
     return Effect.gen(function*() {
-      const { dice, host } = parts
+      const { host } = parts
       const clock = yield* Effect.clock
       const afterIo = yield* Background.later
       const shared = yield* LoadingProcess.make({ ...host, clock, afterIo, send: sendOf(parts) })
       const alarms = shared.alarmsOn(clock)
-      const loader = new Loader({
+      const cluster: Cluster = {
         ...shared,
         ...requestsOf(parts),
         write: host.access.write,
@@ -169,8 +173,9 @@ export class LoadProgram {
         dateMillis: () => clock.unsafeCurrentTimeMillis(),
         nowNanos: () => clock.unsafeCurrentTimeNanos(),
         claimMillis: 800
-      }, definitionOf(dice))
-      return new LoadProgram(parts, shared, loader, yield* FiberSet.runtime(shared.fibers)<never>())
+      }
+      const fork = yield* FiberSet.runtime(shared.fibers)<never>()
+      return new LoadProgram(parts, shared, cluster, fork)
     })
   }
 
@@ -201,13 +206,17 @@ export class LoadProgram {
 
   #get(keys: ReadonlyArray<Key>, isRefresh: boolean): Effect.Effect<void> {
     const { dice, oracle } = this.#parts
+    let hasEnded = false
     const call: Call = {
       isRefresh,
       reads: undefined,
       timeoutMillis: dice.chance(100) ? dice.between(1, 50) : undefined,
       parent: undefined,
       enter: (work) => work(),
-      load: this.#load,
+      load: (ids, load, answer) => {
+        if (hasEnded && this.#loadsWithinCall) oracle.loadedLate(this.#asker(), ids)
+        this.#load(ids, load, answer)
+      },
       report: () => this.#mishaps++,
       observer: undefined
     }
@@ -222,9 +231,13 @@ export class LoadProgram {
           const hasWon = isRefresh && value.freshMillis > 0 && this.#mishaps === mishaps
           if (hasWon) oracle.refreshed(value.key, version)
         }
+        hasEnded = true
         resume(Effect.void)
       })
-      return cancel && Effect.sync(cancel)
+      return Effect.sync(() => {
+        hasEnded = true
+        cancel?.()
+      })
     })
   }
 

@@ -5,6 +5,7 @@ import type { Answer, WriteOutcome } from "../../../src/access/Access.js"
 import { Alarms } from "../../../src/access/loading/Alarms.js"
 import { Batches } from "../../../src/access/loading/Batches.js"
 import { DOWN, Outages } from "../../../src/access/loading/Outages.js"
+import { RecentKeys } from "../../../src/access/loading/RecentKeys.js"
 import { TURN_TASKS, Turns } from "../../../src/access/loading/Turns.js"
 import { makeStore } from "../../../src/access/node/LocalStore.js"
 import * as Queries from "../../../src/access/node/Queries.js"
@@ -151,3 +152,12 @@ it.each([[5_000, 1, 4_096], [6, 60_000, 4], [1, Key.LIMIT_BYTES, 0]])(
     expect(Queries.tagsOf(store, namesOf(count)).length).toBe(most)
   }
 )
+
+it("a table of recent keys forgets the oldest when it is full, and each after its time", () => {
+  let nowMillis = 0
+  const [recent, keys] = [new RecentKeys(() => nowMillis, 100, 2), namesOf(3)]
+  for (const at of [0, 1, 0, 2]) recent.add(keys[at]!)
+  expect(keys.map((key) => recent.has(key))).toEqual([true, false, true])
+  nowMillis = 100
+  expect(keys.some((key) => recent.has(key))).toBe(false)
+})

@@ -1,0 +1,32 @@
+/** A set that forgets each key after a time, and its oldest keys when it is full. */
+import type { Key } from "../../contract/Key.js"
+
+export class RecentKeys {
+  readonly #dateMillis: () => number
+  readonly #keptMillis: number
+  readonly #limit: number
+  /** When each key was added, the oldest first. */
+  readonly #added = new Map<Key, number>()
+
+  constructor(dateMillis: () => number, keptMillis: number, limit = Infinity) {
+    this.#dateMillis = dateMillis
+    this.#keptMillis = keptMillis
+    this.#limit = limit
+  }
+
+  add(key: Key): void {
+    this.#added.delete(key)
+    for (const earlier of this.#added.keys()) {
+      if (this.#added.size < this.#limit && this.has(earlier)) break
+      this.#added.delete(earlier)
+    }
+    this.#added.set(key, this.#dateMillis())
+  }
+
+  has(key: Key): boolean {
+    const addedMillis = this.#added.get(key)
+    // The clock may have been set back.
+    return addedMillis !== undefined &&
+      Math.abs(this.#dateMillis() - addedMillis) < this.#keptMillis
+  }
+}
