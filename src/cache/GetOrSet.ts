@@ -170,6 +170,7 @@ const foundIn = <A>(
       return Option.some({
         value,
         text,
+        revision: stored?.revision,
         isFresh: Either.isLeft(value) || isFresh(call, value.right, leftMillis)
       })
     })

@@ -13,6 +13,7 @@ const WHAT: Readonly<Record<Mishap, string>> = {
   NotStored: "is returned, but not stored",
   Altered: "will not come back from the cache as it was loaded",
   NotRefreshed: "could not be refreshed, and the old one stays in use",
+  Frozen: "cannot be refreshed, and the old one stays in use",
   NotLoaded: "could not be loaded, and no caller was still waiting",
   NotInvalidated: "may not have been invalidated"
 }

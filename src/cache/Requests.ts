@@ -382,15 +382,16 @@ const makeLoading = (
 ): Effect.Effect<Loading, never, Scope.Scope> =>
   Effect.gen(function*() {
     const scope = yield* Effect.scope
+    const loading = yield* LoadingProcess.make({
+      ...backend,
+      clock,
+      afterIo: afterIo ?? (yield* Background.later),
+      send: (invalidation) => Invalidating.send(sending, invalidation)
+    })
     return {
       scope,
-      loading: yield* LoadingProcess.make({
-        ...backend,
-        clock,
-        afterIo: afterIo ?? (yield* Background.later),
-        send: (invalidation) => Invalidating.send(sending, invalidation)
-      }),
-      computations: new SharedComputations(leases, scope),
+      loading,
+      computations: new SharedComputations(leases, scope, loading.refreshes),
       mishaps: new Mishaps(),
       loadFigures: new LoadMetrics()
     }

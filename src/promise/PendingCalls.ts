@@ -1,7 +1,8 @@
 /**
  * Lets the calls of a client finish before it closes, because a call may need several requests.
  * It first waits for the operations of adapters, which may need several calls. After that, only the
- * loaders and computations of the pending calls may begin new calls.
+ * loaders and computations of the pending calls may begin new calls. The refresh of a stale value
+ * counts as a `loading` call.
  */
 import { Exit } from "effect"
 import type { Call } from "../access/loading/Ports.js"
@@ -61,7 +62,7 @@ export class PendingCalls {
 
   end(kind: Kind): void {
     this.#counts[kind]--
-    if (this.#isDrained()) this.#stopWaiting?.()
+    this.#review()
   }
 
   async count<A>(kind: Kind, call: () => Promise<A>): Promise<A> {
@@ -107,20 +108,22 @@ export class PendingCalls {
     const { alarms, intake, lifetime, loading, local, timeoutMillis } = this.#requests
     if (local !== undefined) return closeNow()
     if (this.#isInLoad()) this.#awaitsLoads = false
-    if (this.#isDrained()) this.#stopWaiting?.()
+    this.#review()
     return this.#closed ??= new Promise<void>((resolve) => {
       const stop = this.#stopWaiting = (): void => {
         if (this.#stopWaiting === undefined) return
         this.#stopWaiting = undefined
         this.#isClosing = true
         cancelAlarm()
+        loading.refreshes.cutOff()
         resolve(closeNow())
       }
       const drain = (): void => {
         if (this.#stopWaiting !== undefined) this.#isClosing = true
-        if (this.#isDrained()) stop()
+        this.#review()
       }
       const cancelAlarm = alarms.after(timeoutMillis + MARGIN_MILLIS, stop)
+      loading.refreshes.close(() => this.#review())
       lifetime.onEnd(stop)
       intake.finish(Exit.void)
       // Libraries such as Keyv pass a call on some microtasks after the program has made it.
@@ -128,9 +131,11 @@ export class PendingCalls {
     }).finally(() => this.#isClosing = false)
   }
 
-  #isDrained(): boolean {
-    return this.#isClosing && this.#counts.plain === 0 &&
-      (this.#counts.loading === 0 || !this.#awaitsLoads)
+  /** Lets `close` go on if nothing is left to wait for. */
+  #review(): void {
+    if (!this.#isClosing || this.#counts.plain > 0) return
+    const hasLoads = this.#counts.loading > 0 || this.#requests.loading.refreshes.areAwaited
+    if (!hasLoads || !this.#awaitsLoads) this.#stopWaiting?.()
   }
 
   #isInLoad(): boolean {

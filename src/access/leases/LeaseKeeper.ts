@@ -14,12 +14,12 @@ import { Deferred, Duration, Effect, FiberHandle, FiberId, Random } from "effect
 import type { Clock, Scope } from "effect"
 import * as Command from "../../contract/Command.js"
 import { BATCH_LIMIT } from "../../contract/LeaseCommand.js"
-import type { LeaseCommand, Mode, TakeLease } from "../../contract/LeaseCommand.js"
+import type { LeaseCommand } from "../../contract/LeaseCommand.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Store } from "../../kv/store/Store.js"
-import type { UnknownOutcome } from "../../node/Node.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
-import type { Access, Failure, LeaseWatcher, Withdraw, WriteOutcome } from "../Access.js"
+import type { Access, LeaseWatcher, Withdraw, WriteOutcome } from "../Access.js"
+import type { Lease, Listener, OnLost, Prepared, Refusal, Request, Wanted } from "./LeaseRequest.js"
 
 /** How many times a lease is renewed during its TTL. */
 const RENEWALS = 3
@@ -39,81 +39,15 @@ const MARGIN_MILLIS = 50
 /** Time after which a release that has failed is sent again, unless a renewal is sent earlier. */
 const RETRY_MILLIS = 1_000
 
-/**
- * The lease that a caller asks for. `name` is its name in the log, as `nameOf` or `claimOf` returns
- * it (kv/leases/Leases.ts).
- */
-export interface Wanted {
-  readonly name: string
-  readonly ttlMillis: number
-  readonly permits: number
-  readonly mode: Mode
-}
-
-/**
- * Why a lease was not granted. `NotFree`: others hold it or wait for it. `Ended`: the request ended
- * while it waited, because this process could not renew its leases. A request for a claim (the
- * lease to compute a key's value, kv/leases/Leases.ts) also ends when the key is written or
- * deleted. `Failed`: the state machine refused the request with an error reply.
- */
-export type Refusal =
-  | { readonly _tag: "NotFree" }
-  | { readonly _tag: "Ended" }
-  | { readonly _tag: "Failed"; readonly message: string }
-  | Failure
-  | UnknownOutcome
-
 const STOPPING: Refusal = { _tag: "Refused", reason: "Stopping" }
-
-/**
- * A request for a lease and, once it is granted, the lease itself. The caller must end it with
- * `release`, unless the request is refused.
- */
-export interface Request {
-  /** Identifies the request in this process. */
-  readonly number: number
-  /** Whether the write of the request has been answered. */
-  readonly isApplied: boolean
-}
-
-/** A request that a fiber can wait for. */
-export interface Lease extends Request {
-  /**
-   * Succeeds with the fencing token when the lease is granted. Fails if the request is refused, and
-   * is interrupted if the request is released first.
-   */
-  readonly granted: Deferred.Deferred<number, Refusal>
-  /**
-   * Succeeds when the lease has been granted and ends before it is released. This may be noticed
-   * only by `release`, for example after the event loop was blocked.
-   */
-  readonly lost: Deferred.Deferred<void>
-}
-
-/** `isLate` tells whether the lease was not renewed in time. */
-export type OnLost = (isLate: boolean) => void
-
-/** Is told what `Lease.granted` and `Lease.lost` tell. */
-export interface Listener {
-  readonly granted: (token: number) => void
-  /** May be called again. Without a refusal, the request was released before it was granted. */
-  readonly refused: (refusal?: Refusal) => void
-  readonly lost: OnLost
-}
-
-/** A request whose command is yet to be written. */
-export interface Prepared {
-  readonly request: Request
-  /** Undefined if the request is already refused. */
-  readonly command: TakeLease | undefined
-  /** Takes the outcome of the write. Until then, a release could overtake the command. */
-  readonly answered: (outcome: WriteOutcome) => void
-}
 
 interface Own extends Request {
   readonly ttlMillis: number
   readonly listener: Listener
+  readonly askedAtMillis: number
   isApplied: boolean
+  wasPaused?: boolean
+  hasExpired?: boolean
   withdraw?: Withdraw | void
   /** What the last list of all requests has said of this one, while its write was unanswered. */
   listed?: { readonly index: number; readonly token: number | undefined }
@@ -208,10 +142,12 @@ export class LeaseKeeper {
   prepare({ mode, name, permits, ttlMillis }: Wanted, listener: Listener): Prepared {
     const { access, nowMillis, process, wakeAt } = this.#parts
     const number = ++this.#lastNumber
+    const sentAtMillis = nowMillis()
     const own: Own = {
       number,
       ttlMillis,
       listener,
+      askedAtMillis: sentAtMillis,
       isApplied: false,
       token: 0,
       isHeld: false
@@ -220,7 +156,6 @@ export class LeaseKeeper {
       own.listener.refused(STOPPING)
       return { request: own, command: undefined, answered: () => {} }
     }
-    const sentAtMillis = nowMillis()
     if (this.#own.size + this.#releasing.size === 0) this.#sentAtMillis = sentAtMillis
     this.#own.set(number, own)
     const node = access.name()
@@ -398,7 +333,14 @@ export class LeaseKeeper {
     own.listener.granted(own.token)
   }
 
+  /** In an outage, a process that runs still attempts each renewal. */
+  #notePause(own: Own, nowMillis: number): void {
+    const idleMillis = nowMillis - Math.max(this.#sentAtMillis, own.askedAtMillis)
+    own.wasPaused ||= idleMillis >= 2 * own.ttlMillis / RENEWALS
+  }
+
   #renew(sentAtMillis: number): void {
+    for (const own of this.#own.values()) this.#notePause(own, sentAtMillis)
     this.#sentAtMillis = sentAtMillis
     if (this.#unansweredRenewals >= UNANSWERED_RENEWALS) return
     this.#unansweredRenewals++
@@ -450,6 +392,9 @@ export class LeaseKeeper {
   }
 
   #forget(own: Own): void {
+    const now = this.#parts.nowMillis()
+    this.#notePause(own, now)
+    own.hasExpired ??= own.wasPaused === true && now >= this.#endOf(own)
     this.#own.delete(own.number)
     this.#withheld.delete(own)
   }

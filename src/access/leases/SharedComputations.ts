@@ -14,7 +14,7 @@
  * beside the holder of the claim, and the others take whichever result comes first. After a
  * failure they all compute at once, or each would wait for the failures of all before it.
  */
-import { Cause, Clock, Deferred, Effect, Either, Fiber, Option } from "effect"
+import { Cause, Clock, Deferred, Effect, Either, Fiber, Option, Runtime } from "effect"
 import type { Scope } from "effect"
 import type { Key } from "../../contract/Key.js"
 import type { Mode } from "../../contract/LeaseCommand.js"
@@ -22,7 +22,10 @@ import * as LeaseNames from "../../contract/LeaseNames.js"
 import type { Rejected } from "../Access.js"
 import { SLOW_REFRESH } from "../loading/Mishap.js"
 import type { Mishap } from "../loading/Mishap.js"
-import type { Lease, LeaseKeeper, Refusal } from "./LeaseKeeper.js"
+import { FROZEN } from "../loading/Refreshes.js"
+import type { Refreshes } from "../loading/Refreshes.js"
+import type { LeaseKeeper } from "./LeaseKeeper.js"
+import type { Lease, Refusal } from "./LeaseRequest.js"
 import { LocalTurns } from "./LocalTurns.js"
 import type { Turn } from "./LocalTurns.js"
 
@@ -43,6 +46,7 @@ export interface Computed<A> {
 export interface Found<A> extends Computed<A> {
   /** False if the value may still be used, but a new one should be computed. */
   readonly isFresh: boolean
+  readonly revision?: number | undefined
 }
 
 export interface Work<A, E, R> {
@@ -71,6 +75,7 @@ export class SharedComputations {
   readonly #leases: LeaseKeeper
   /** The scope in which values are refreshed in the background. */
   readonly #scope: Scope.Scope
+  readonly #refreshes: Refreshes
   readonly #claimMillis: number
   /** All callers that have found no value. The first one asks for the claim. */
   readonly #waiting = new LocalTurns()
@@ -79,9 +84,15 @@ export class SharedComputations {
   /** Number of callers that have found no value so far. */
   #arrivals = 0
 
-  constructor(leases: LeaseKeeper, scope: Scope.Scope, claimMillis: number = CLAIM_MILLIS) {
+  constructor(
+    leases: LeaseKeeper,
+    scope: Scope.Scope,
+    refreshes: Refreshes,
+    claimMillis: number = CLAIM_MILLIS
+  ) {
     this.#leases = leases
     this.#scope = scope
+    this.#refreshes = refreshes
     this.#claimMillis = claimMillis
   }
 
@@ -92,8 +103,8 @@ export class SharedComputations {
   get<A, E, R>(work: Work<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.flatMap(work.look(false), (found) => {
       if (Option.isNone(found)) return this.#inTurn(work)
-      const { isFresh, value } = found.value
-      return isFresh ? Effect.succeed(value) : Effect.as(this.#refresh(work), value)
+      const { isFresh, revision = 0, value } = found.value
+      return isFresh ? Effect.succeed(value) : Effect.as(this.#refresh(work, revision), value)
     })
   }
 
@@ -232,18 +243,18 @@ export class SharedComputations {
     { key, timeoutMillis }: Work<A, E, R>,
     mode: Mode,
     onLost: () => void,
-    use: (granted: Effect.Effect<number, Refusal>) => Effect.Effect<B, E2, R2>
+    use: (granted: Effect.Effect<number, Refusal>, lease: Lease) => Effect.Effect<B, E2, R2>
   ): Effect.Effect<B, E2, R2> {
     const wanted = { name: LeaseNames.claimOf(key), ttlMillis: this.#claimMillis, permits: 1, mode }
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#leases.take(wanted, onLost)),
-      (lease) => use(grantOf(lease, timeoutMillis)),
+      (lease) => use(grantOf(lease, timeoutMillis), lease),
       (lease) => Effect.sync(() => this.#leases.release(lease))
     )
   }
 
   /** Computes a new value in the background, unless another caller already does so. */
-  #refresh<A, E, R>(work: Work<A, E, R>): Effect.Effect<void, never, R> {
+  #refresh<A, E, R>(work: Work<A, E, R>, revision: number): Effect.Effect<void, never, R> {
     const { key } = work
     if (this.#waiting.isBusy(key) || this.#leases.isHeld(LeaseNames.claimOf(key))) {
       return Effect.void
@@ -252,31 +263,57 @@ export class SharedComputations {
       key,
       this.#arrivals,
       ({ leave }) =>
-        this.#whileClaimed(work, "IfFree", leave, (granted) =>
-          Effect.gen(this, function*() {
-            const outcome = yield* Effect.either(granted)
-            if (Either.isLeft(outcome) && ["NotFree", "Ended"].includes(outcome.left._tag)) return
-            const claim = yield* Either.mapLeft(outcome, (refusal) =>
-              refusal._tag === "Rejected"
-                ? `getOrSet may not refresh a stale value: ${refusal.message}`
-                : refusal)
-            const slow = work.report?.("NotRefreshed", Cause.fail(new Error(SLOW_REFRESH)))
-            if (slow) yield* Effect.fork(Effect.delay(slow, hangMillisOf(work.maxWaitMillis)))
-            const found = yield* work.look(true)
-            if (Option.isNone(found) || !found.value.isFresh) {
-              yield* this.#compute(work, claim)
-            }
-          }))
+        this.#whileClaimed(
+          work,
+          "IfFree",
+          leave,
+          (granted, lease) =>
+            Effect.onExit(this.#replace(work, granted), () =>
+              lease.hasExpired && this.#refreshes.expired(key, revision)
+                ? report(work, "Frozen", FROZEN)
+                : Effect.void)
+        )
     )
-    return Effect.suspend(() => this.#waiting.isBusy(key) ? Effect.void : refresh).pipe(
+    const background = Effect.suspend(() => this.#waiting.isBusy(key) ? Effect.void : refresh).pipe(
       Effect.catchAllCause((cause) => work.report?.("NotRefreshed", cause) ?? Effect.void),
       // Closing the scope must end the refresh, even if its caller was uninterruptible.
       Effect.interruptible,
-      Effect.forkIn(this.#scope),
-      Effect.asVoid
+      Effect.forkIn(this.#scope)
     )
+    return Effect.zipWith(Effect.runtime<never>(), background, (runtime, fiber) => {
+      const cutOff = (why: string) => Runtime.runFork(runtime, report(work, "NotRefreshed", why))
+      this.#refreshes.begin(work, cutOff)
+      fiber.addObserver(() => this.#refreshes.end(work))
+    })
+  }
+
+  #replace<A, E, R>(
+    work: Work<A, E, R>,
+    granted: Effect.Effect<number, Refusal>
+  ): Effect.Effect<void, E | Refusal | string, R> {
+    return Effect.gen(this, function*() {
+      const outcome = yield* Effect.either(granted)
+      if (Either.isLeft(outcome) && ["NotFree", "Ended"].includes(outcome.left._tag)) return
+      const claim = yield* Either.mapLeft(outcome, (refusal) =>
+        refusal._tag === "Rejected"
+          ? `getOrSet may not refresh a stale value: ${refusal.message}`
+          : refusal)
+      const { maxWaitMillis } = work
+      const overdue = Effect.sync(() => this.#refreshes.overdue(work))
+      yield* Effect.fork(Effect.delay(overdue, maxWaitMillis))
+      yield* Effect.fork(
+        Effect.delay(report(work, "NotRefreshed", SLOW_REFRESH), hangMillisOf(maxWaitMillis))
+      )
+      const found = yield* work.look(true)
+      if (Option.isNone(found) || !found.value.isFresh) {
+        yield* this.#compute(work, claim)
+      }
+    })
   }
 }
+
+const report = <A, E, R>(work: Work<A, E, R>, mishap: Mishap, why: string): Effect.Effect<void> =>
+  Effect.suspend(() => work.report?.(mishap, Cause.fail(new Error(why))) ?? Effect.void)
 
 const UNANSWERED: Refusal = {
   _tag: "Failed",

@@ -7,7 +7,7 @@ import * as Levels from "../../contract/Levels.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { tagOf } from "../../contract/replies/ErrorTexts.js"
 import type { Failure, WriteOutcome } from "../Access.js"
-import type { Refusal, Request } from "../leases/LeaseKeeper.js"
+import type { Refusal, Request } from "../leases/LeaseRequest.js"
 import type { Batches, Write } from "./Batches.js"
 import type { Event } from "./Flight.js"
 import { DOWN } from "./Outages.js"
@@ -70,6 +70,7 @@ export class Claim {
   #token: number | undefined
   #isAnswered = false
   #isReleased = false
+  #isExpiryTaken = false
 
   constructor(cluster: Cluster, batches: Batches, { arrival, key, mode }: Asking, tell: Tell) {
     this.arrival = arrival
@@ -82,6 +83,12 @@ export class Claim {
 
   get isQueued(): boolean {
     return this.#asked === undefined
+  }
+
+  /** Returns true once, after the claim has expired during a pause of this process. */
+  takeExpiry(): boolean {
+    if (this.#isExpiryTaken || this.#asked?.hasExpired !== true) return false
+    return this.#isExpiryTaken = true
   }
 
   /** `command` is undefined if the value is too long. */

@@ -201,7 +201,10 @@ export class Loads {
     load.state = "Overdue"
     const [first] = load.flights as [Flight]
     if (isRevalidation(first)) report(first, "NotRefreshed", Cause.fail(new Error(SLOW_REFRESH)))
-    for (const flight of load.flights) this.#parts.step(flight, { _tag: "Overdue" })
+    for (const flight of load.flights) {
+      this.#cluster.refreshes.overdue(flight)
+      this.#parts.step(flight, { _tag: "Overdue" })
+    }
   }
 
   #fail(flights: ReadonlyArray<Flight>, { cause }: Exit.Failure<unknown, unknown>): void {

@@ -9,6 +9,7 @@ export type Mishap =
   | "Altered"
   | "NotLoaded"
   | "NotRefreshed"
+  | "Frozen"
   | "NotInvalidated"
 
 export type Report = (mishap: Mishap, key: Key, cause: Cause.Cause<unknown>) => void

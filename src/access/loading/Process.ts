@@ -7,12 +7,15 @@ import type { Cancel } from "../Access.js"
 import { Alarms } from "./Alarms.js"
 import { Outages } from "./Outages.js"
 import type { Parts as OutageParts } from "./Outages.js"
+import { Refreshes } from "./Refreshes.js"
 import { Turns } from "./Turns.js"
 import { Unsent } from "./Unsent.js"
 import type { Parts as UnsentParts } from "./Unsent.js"
 
 export interface Process {
+  readonly afterIo: AfterIo
   readonly outages: Outages
+  readonly refreshes: Refreshes
   readonly turns: Turns
   readonly unsent: Unsent
   /** Are called when the process closes its node or client. */
@@ -56,7 +59,9 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
       })
     )
     return {
+      afterIo,
       outages: yield* Outages.make(parts),
+      refreshes: new Refreshes(),
       turns: new Turns({ afterIo, ...timerOf(clock) }),
       unsent,
       closers,

@@ -57,6 +57,13 @@ export class Revalidations {
     }
   }
 
+  /** Drops all that wait, and returns the first. */
+  clear(): Stale | undefined {
+    const [first] = this.#waiting.values()
+    this.#waiting.clear()
+    return first
+  }
+
   /** Call it with 1 when a flight begins, and with -1 when it ends. */
   count(flight: Flight, change: 1 | -1): void {
     if (flight.state.purpose !== "Revalidation") return

@@ -9,6 +9,7 @@ import type { Scope } from "effect"
 import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
 import { SharedComputations } from "../../access/leases/SharedComputations.js"
 import type { Found } from "../../access/leases/SharedComputations.js"
+import { Refreshes } from "../../access/loading/Refreshes.js"
 import * as NodeAccess from "../../access/node/NodeAccess.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Command from "../../contract/Command.js"
@@ -95,7 +96,7 @@ export class LeaseUsers {
       )
       const scope = yield* Effect.scope
       for (const user of users) {
-        const computations = new SharedComputations(keeper, scope, user.ttlMillis)
+        const computations = new SharedComputations(keeper, scope, new Refreshes(), user.ttlMillis)
         const embedding = { number, node, store, keeper, computations }
         yield* Effect.forkIn(this.#run(user, embedding), scope)
       }

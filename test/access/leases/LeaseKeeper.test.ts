@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Either, Option } from "effect"
 import { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
-import type { Lease } from "../../../src/access/leases/LeaseKeeper.js"
+import type { Lease } from "../../../src/access/leases/LeaseRequest.js"
 import * as NodeAccess from "../../../src/access/node/NodeAccess.js"
 import * as Command from "../../../src/contract/Command.js"
 import { isUrgent } from "../../../src/contract/LeaseCommand.js"

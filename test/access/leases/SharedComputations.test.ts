@@ -1,8 +1,10 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Option, TestClock } from "effect"
-import type { LeaseKeeper, Refusal } from "../../../src/access/leases/LeaseKeeper.js"
+import type { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
+import type { Refusal } from "../../../src/access/leases/LeaseRequest.js"
 import { SharedComputations } from "../../../src/access/leases/SharedComputations.js"
 import type { Work } from "../../../src/access/leases/SharedComputations.js"
+import { Refreshes } from "../../../src/access/loading/Refreshes.js"
 import type { Key } from "../../../src/contract/Key.js"
 
 /** 40 callers, in a cluster where each look takes 10 ms and no claim is granted. */
@@ -12,7 +14,8 @@ const callers = (isApplied: boolean, isStoredAt = Infinity) =>
     const keeper = { take: () => ({ granted, isApplied }), release: () => {} }
     const computations = new SharedComputations(
       keeper as unknown as LeaseKeeper,
-      yield* Effect.scope
+      yield* Effect.scope,
+      new Refreshes()
     )
     const of = (text: string) => ({ value: text, text, isFresh: true })
     const work: Work<string, never, never> = {

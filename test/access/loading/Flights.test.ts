@@ -1,6 +1,7 @@
 import { expect, it } from "vitest"
 import { Flights } from "../../../src/access/loading/Flights.js"
 import type { Seen } from "../../../src/access/loading/Lookups.js"
+import { Refreshes } from "../../../src/access/loading/Refreshes.js"
 import { Revalidations, WAITING_KEYS } from "../../../src/access/loading/Revalidations.js"
 import type { Key } from "../../../src/contract/Key.js"
 
@@ -12,7 +13,13 @@ it("a caller that arrives after a lookup was sent does not get its result", () =
   const served: Array<unknown> = []
   const turns = { later: (task: () => void) => due.push(task) }
   const flights = new Flights(
-    { turns, closers: new Set(), unsent: {}, isClosed: () => false } as never,
+    {
+      turns,
+      closers: new Set(),
+      refreshes: new Refreshes(),
+      unsent: {},
+      isClosed: () => false
+    } as never,
     { failsIfUnavailable: true, unpack: (value: unknown) => value } as never,
     { find: (...given: Array<never>) => lookups.push(given[3]!) } as never
   )
