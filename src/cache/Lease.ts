@@ -14,9 +14,11 @@ import {
   Scope
 } from "effect"
 import type { Access, Unserved } from "../access/Access.js"
-import type { Lease, LeaseKeeper, Refusal } from "../access/leases/LeaseKeeper.js"
+import type { LeaseKeeper } from "../access/leases/LeaseKeeper.js"
+import type { Lease, Refusal } from "../access/leases/LeaseRequest.js"
 import type { Grant } from "../api/Data.js"
 import type * as Shared from "../api/Options.js"
+import type { AfterIo } from "../base/ReadSlices.js"
 import * as Key from "../contract/Key.js"
 import type { Mode } from "../contract/LeaseCommand.js"
 import * as LeaseNames from "../contract/LeaseNames.js"
@@ -124,7 +126,7 @@ interface Granted {
  * `expired` ends the wait when it fails.
  */
 const request = (
-  { access, leases, level, intake, whenSupported }: Requests.Requests,
+  { access, leases, level, intake, loading, whenSupported }: Requests.Requests,
   name: string,
   wanted: Effect.Effect.Success<ReturnType<typeof check>>,
   mode: Mode,
@@ -149,6 +151,7 @@ const request = (
         if (Exit.isSuccess(exit)) return Option.some(grantedOf(name, exit.value, lease, access))
         // A caller that gives up does not wait for the cluster to confirm the release.
         leases.release(lease)
+        yield* sent(loading.afterIo)
         yield* Scope.close(scope, exit)
         return yield* Effect.catchAll(
           Effect.failCause(exit.cause),
@@ -158,6 +161,13 @@ const request = (
       })
     ).pipe((asking) => Traces.traced(() => "LEASE", asking))
   })
+
+/**
+ * Waits until the writes of this moment have left the process. A process may exit or freeze with
+ * the error of its caller, and would then be granted a lease that nobody releases.
+ */
+const sent = (afterIo: AfterIo): Effect.Effect<void> =>
+  AsyncContext.keep(Effect.async<void>((resume) => afterIo(() => resume(Effect.void))))
 
 /** Tells the application to stop. The lease itself lasts while a closing client's calls need it. */
 const dismiss = ({ granted, lost }: Lease): void => {
