@@ -42,7 +42,29 @@ const NO_SOCKETS = ["ENOTSUP", "EOPNOTSUPP", "EPERM", "EINVAL", "EIO", "ENOSYS",
  * with `Unlockable` if the folder cannot be locked at all.
  */
 export const acquire = (folder: string): Effect.Effect<void, DiskError, Scope.Scope> =>
-  isWindows() ? acquirePipe(folder) : acquireSocket(folder)
+  Effect.gen(function*() {
+    const own = { path: yield* realPathOf(folder) }
+    const hasRival = (): boolean => [...ownLocks].some((it) => it !== own && it.path === own.path)
+    const hadRival = hasRival()
+    const forget = Effect.sync(() => ownLocks.delete(own))
+    yield* Effect.acquireRelease(Effect.sync(() => ownLocks.add(own)), () => forget)
+    yield* (isWindows() ? acquirePipe(folder) : acquireSocket(folder)).pipe(
+      Effect.catchIf(
+        ({ reason }) => reason === "Locked" && (hadRival || hasRival()),
+        () => locked(folder, StorageFailure.OWN_LOCK)
+      ),
+      Effect.onError(() => forget)
+    )
+  })
+
+const OWN_LOCKS = Symbol.for("raftcache/folderLocks")
+
+/**
+ * The locks that this process holds or asks for, only to explain a refusal. A development server
+ * may load this module again, so they are global.
+ */
+const ownLocks = (globalThis as { [OWN_LOCKS]?: Set<{ readonly path: string }> })[OWN_LOCKS] ??=
+  new Set()
 
 const isWindows = (): boolean => process.platform === "win32"
 
@@ -86,7 +108,7 @@ const acquireSocket = (folder: string): Effect.Effect<void, DiskError, Scope.Sco
     }
     for (const other of yield* attempt(folder, () => otherSockets(location, own))) {
       if (yield* isAlive(other)) return yield* locked(folder, `its lock ${other} is held`)
-      yield* attempt(folder, () => FileSystem.rm(other, { force: true }))
+      yield* removeSocket(folder, other)
     }
   })
 
@@ -168,8 +190,7 @@ const openSocket = (folder: string, location: SocketLocation, name: string) =>
     const hidden = Path.join(location.folder, `.${name}`)
     const close = stopListening(yield* listen(folder, hidden))
     yield* attempt(folder, () => FileSystem.rename(hidden, path)).pipe(Effect.onError(() => close))
-    const remove = Effect.ignore(attempt(folder, () => FileSystem.rm(path, { force: true })))
-    const closeSocket = Effect.zipRight(close, remove)
+    const closeSocket = Effect.zipRight(close, Effect.ignore(removeSocket(folder, path)))
     const isSeen = (yield* attempt(folder, () => otherSockets(location, ""))).includes(path)
     if (!isSeen || (yield* connect(path)) !== undefined) {
       yield* closeSocket
@@ -178,6 +199,17 @@ const openSocket = (folder: string, location: SocketLocation, name: string) =>
     }
     return { closeSocket }
   })
+
+/**
+ * Not with `rm`, which calls `lstat`. After any `stat` of a socket, Node.js 20 and 22 resolve the
+ * next module without following its links (nodejs/node#51142), which fails under pnpm.
+ */
+const removeSocket = (folder: string, path: string): Effect.Effect<void, DiskError> =>
+  Effect.catchIf(
+    attempt(folder, () => FileSystem.unlink(path)),
+    ({ reason }) => reason === "NotFound",
+    () => Effect.void
+  )
 
 const listen = (folder: string, path: string): Effect.Effect<Net.Server, DiskError> =>
   Effect.async((resume) => {

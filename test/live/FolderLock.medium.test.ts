@@ -124,6 +124,27 @@ describe("a folder lock", () => {
       })
   )
 
+  it.scoped.each(["short", "long".repeat(40)])(
+    "says whether this process or another one holds it: %s",
+    (name) =>
+      Effect.gen(function*() {
+        const folder = Path.join(yield* temporaryFolder, name)
+        yield* Effect.promise(() => FileSystem.mkdir(folder))
+        const refusal = Effect.map(
+          Effect.flip(Effect.scoped(FolderLock.acquire(folder))),
+          (error) => StorageFailure.fromDisk(folder)(error).message
+        )
+        const first = yield* hold(folder)
+        assert.include(yield* refusal, "this process has already opened")
+        yield* first.release
+        yield* holder(folder, yield* temporaryFolder)
+        for (const message of [yield* refusal, yield* refusal]) {
+          assert.include(message, "another running node")
+        }
+      }),
+    20_000
+  )
+
   it.scoped("does not remove a file with the name of a lock", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder

@@ -17,11 +17,18 @@ interface Failing {
 
 type Explain = (failing: Failing) => Pick<StorageError, "message" | "reason">
 
+/** Why a folder is `Locked`, if no other process is the cause. */
+export const OWN_LOCK = "this process has locked it"
+
 const failures: Readonly<Record<DiskError["reason"], Explain>> = {
-  Locked: ({ folder }) => ({
+  Locked: ({ folder, why }) => ({
     reason: "Locked",
-    message: `The data folder ${folder} is in use by another running node. ` +
-      "Stop that node, or give this node a folder of its own."
+    message: why === OWN_LOCK
+      ? `The data folder ${folder} is in use by a node that this process has already opened. ` +
+        "Close that node first, or give this node a folder of its own. If a development server " +
+        "loads your module again, keep the first node: await (globalThis.cache ??= open(options))"
+      : `The data folder ${folder} is in use by another running node. ` +
+        "Stop that node, or give this node a folder of its own."
   }),
   Unlockable: ({ folder, why }) => ({
     reason: "Failed",
@@ -68,11 +75,20 @@ const failures: Readonly<Record<DiskError["reason"], Explain>> = {
   })
 }
 
+const denied: Explain = ({ attempt, folder, why }) => ({
+  reason: "Failed",
+  message: `The permission model of Node.js keeps this node from using the data folder ${folder} ` +
+    `(${attempt}: ${why}). A node needs fsync, which that model forbids. Start this process ` +
+    "without the permission model, or run the nodes as servers and use connect."
+})
+
 /** The error for a failed disk operation. `folder` is the disk's location. */
 export const fromDisk = (folder: string) => (cause: DiskError): StorageError => {
   const { file, operation, reason } = cause
   const attempt = `${operation} of ${file}`
-  const failure = failures[reason]({ folder, attempt, why: describe(cause.cause) })
+  const isDenied = Object(cause.cause).code === "ERR_ACCESS_DENIED"
+  const explain = isDenied ? denied : failures[reason]
+  const failure = explain({ folder, attempt, why: describe(cause.cause) })
   return new StorageError({ ...failure, cause })
 }
 
