@@ -1,4 +1,5 @@
 /** The tables of docs/limits.md, generated from the constants that they describe. */
+import { REPEATED_KEYS, REPEATED_MILLIS } from "../../src/access/loading/Flights.js"
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import { OVERDUE_KEYS, OVERDUE_LOADS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
 import * as Revalidations from "../../src/access/loading/Revalidations.js"
@@ -277,6 +278,12 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
       `${number(OVERDUE_KEYS)} keys per cache and ${OVERDUE_LOADS} loads per key, each for up to ` +
       `${OVERDUE_MILLIS / 60_000} minutes`,
       "the load's `signal` is aborted, and its result is discarded"
+    ],
+    [
+      "keys whose miss was not stored because the [cluster is slow](caching.md#a-slow-cluster)",
+      `the latest ${number(REPEATED_KEYS)} per cache and process are remembered, each for ` +
+      `${REPEATED_MILLIS / 1_000} seconds`,
+      "the next slow miss of a forgotten key is not stored either"
     ]
   ],
   "Clients of `connect`": [

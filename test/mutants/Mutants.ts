@@ -3,6 +3,7 @@
  */
 import { mutants as adapters } from "./AdapterMutants.js"
 import { mutants as admission } from "./AdmissionMutants.js"
+import { mutants as background } from "./BackgroundMutants.js"
 import { mutants as calls } from "./CallMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
@@ -65,6 +66,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...model,
   ...loading,
   ...slowWrites,
+  ...background,
   ...adapters,
   ...simulate,
   ...redis,

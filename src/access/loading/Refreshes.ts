@@ -5,12 +5,12 @@
 import type { Key } from "../../contract/Key.js"
 
 /** A refresh is reported when its claim has expired so often. */
-export const EXPIRIES = 3
+const EXPIRIES = 3
 
 /** The expiries of so many values are counted. */
 const COUNTED_VALUES = 10_000
 
-export const CUT_OFF = "the client was closed before the refresh had ended. `close` waits for up " +
+const CUT_OFF = "the client was closed before the refresh had ended. `close` waits for up " +
   "to requestTimeout: raise that, or leave out staleFor"
 
 export const NOT_BEGUN = "the client was closed while this refresh, and perhaps others, waited " +

@@ -1,0 +1,108 @@
+/** Bugs by which a load outlives its call, or a refresh is lost with its process. */
+import type { Mutant } from "./Mutant.js"
+
+export const mutants: ReadonlyArray<Mutant> = [
+  {
+    id: "BG01",
+    title: "A slow miss loads again after its call, even without staleFor",
+    source: "raftcache 434ff92e",
+    file: "cache/cached/Settings.ts",
+    find: "staleMillis === 0",
+    replace: "hasCalls && staleMillis === 0",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "without staleFor, load runs once for each call, and a repeated miss is stored"
+    }
+  },
+  {
+    id: "BG02",
+    title: "A repeated slow miss is not stored",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "this.#unstored.add(line.key)",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "without staleFor, load runs once for each call, and a repeated miss is stored"
+    }
+  },
+  {
+    id: "BG03",
+    title: "A load begins for a caller that has aborted",
+    source: "raftcache 434ff92e",
+    application: "clients",
+    file: "access/loading/Loads.ts",
+    find: "host?.caller === flight.owner",
+    replace: "host !== undefined"
+  },
+  {
+    id: "BG04",
+    title: "A cache without staleFor refreshes a stale value after its call",
+    source: "raftcache 434ff92e",
+    application: "clients",
+    file: "access/loading/Lookups.ts",
+    find: "isFresh || !this.#definition.loadsWithinCall",
+    replace: "true"
+  },
+  {
+    id: "BG05",
+    title: "A load that is taken over keeps the loader of the first call",
+    source: "analysis",
+    file: "access/loading/Loads.ts",
+    find: ", id: host.id",
+    replace: "",
+    test: {
+      file: "promise/LoadContexts.test.ts",
+      name:
+        "cachedCalls, with its own loader, begins for a caller that waits, if the first has aborted"
+    }
+  },
+  {
+    id: "BG06",
+    title: "close waits for a refresh that hangs",
+    source: "analysis",
+    file: "access/loading/Refreshes.ts",
+    find: "if (!this.isClosing) this",
+    replace: "if (false) this",
+    test: {
+      file: "promise/Refreshes.medium.test.ts",
+      name: "getOrSet close does not wait for a refresh that has exceeded maxWait"
+    }
+  },
+  {
+    id: "BG07",
+    title: "close begins the refreshes that wait for a place",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "!this.#cluster.refreshes.isClosing",
+    replace: "true",
+    test: {
+      file: "promise/Refreshes.medium.test.ts",
+      name: "close begins no refresh that waits for a place, and reports that once"
+    }
+  },
+  {
+    id: "BG08",
+    title: "A claim that an outage has ended counts as frozen",
+    source: "analysis",
+    file: "access/leases/LeaseKeeper.ts",
+    find: "own.wasPaused === true && ",
+    replace: "",
+    test: {
+      file: "promise/Refreshes.medium.test.ts",
+      name: "cached a refresh that never ends is not blamed on a freeze if failovers end its claims"
+    }
+  },
+  {
+    id: "BG09",
+    title: "Freezes are counted across the values of a key",
+    source: "analysis",
+    file: "access/loading/Refreshes.ts",
+    find: "`${revision} ${key}`",
+    replace: "key",
+    test: {
+      file: "promise/Refreshes.medium.test.ts",
+      name: "freezes are counted anew for each value of a key"
+    }
+  }
+]
