@@ -39,10 +39,13 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "BG04",
     title: "A cache without staleFor refreshes a stale value after its call",
     source: "raftcache 434ff92e",
-    application: "clients",
     file: "access/loading/Lookups.ts",
     find: "isFresh || !this.#definition.loadsWithinCall",
-    replace: "true"
+    replace: "true",
+    test: {
+      file: "promise/LoadContexts.test.ts",
+      name: "a value that was stored with staleFor is missing once it is stale"
+    }
   },
   {
     id: "BG05",
