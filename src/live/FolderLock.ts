@@ -43,11 +43,11 @@ const NO_SOCKETS = ["ENOTSUP", "EOPNOTSUPP", "EPERM", "EINVAL", "EIO", "ENOSYS",
  */
 export const acquire = (folder: string): Effect.Effect<void, DiskError, Scope.Scope> =>
   Effect.gen(function*() {
-    const own = { path: yield* realPathOf(folder) }
-    const hasRival = (): boolean => [...ownLocks].some((it) => it !== own && it.path === own.path)
+    const [locks, own] = [ownLocks(), { path: yield* realPathOf(folder) }]
+    const hasRival = (): boolean => [...locks].some((it) => it !== own && it.path === own.path)
     const hadRival = hasRival()
-    const forget = Effect.sync(() => ownLocks.delete(own))
-    yield* Effect.acquireRelease(Effect.sync(() => ownLocks.add(own)), () => forget)
+    const forget = Effect.sync(() => locks.delete(own))
+    yield* Effect.acquireRelease(Effect.sync(() => locks.add(own)), () => forget)
     yield* (isWindows() ? acquirePipe(folder) : acquireSocket(folder)).pipe(
       Effect.catchIf(
         ({ reason }) => reason === "Locked" && (hadRival || hasRival()),
@@ -63,8 +63,8 @@ const OWN_LOCKS = Symbol.for("raftcache/folderLocks")
  * The locks that this process holds or asks for, only to explain a refusal. A development server
  * may load this module again, so they are global.
  */
-const ownLocks = (globalThis as { [OWN_LOCKS]?: Set<{ readonly path: string }> })[OWN_LOCKS] ??=
-  new Set()
+const ownLocks = (): Set<{ readonly path: string }> =>
+  (globalThis as { [OWN_LOCKS]?: ReturnType<typeof ownLocks> })[OWN_LOCKS] ??= new Set()
 
 const isWindows = (): boolean => process.platform === "win32"
 

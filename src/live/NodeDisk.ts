@@ -53,7 +53,11 @@ const make = (
   thread: Thread
 ): Effect.Effect<Disk["Type"], DiskError, Scope.Scope> =>
   Effect.gen(function*() {
-    yield* makeFolder(folder)
+    // The permission model of Node.js throws its refusal, and does not pass it to the callback.
+    yield* Effect.catchAllDefect(makeFolder(folder), (cause) =>
+      StorageFailure.isDenied(cause)
+        ? SystemError.toDisk("open", folder, cause)
+        : Effect.die(cause))
     yield* FolderLock.acquire(folder)
     const log = yield* thread
     const syncDirectory = yield* openDirectory(folder, log)

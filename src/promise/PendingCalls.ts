@@ -123,7 +123,7 @@ export class PendingCalls {
         this.#review()
       }
       const cancelAlarm = alarms.after(timeoutMillis + MARGIN_MILLIS, stop)
-      loading.refreshes.close(() => this.#review())
+      loading.refreshes.close(() => loading.turns.first(() => this.#review()))
       lifetime.onEnd(stop)
       intake.finish(Exit.void)
       // Libraries such as Keyv pass a call on some microtasks after the program has made it.

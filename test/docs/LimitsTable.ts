@@ -1,7 +1,7 @@
 /** The tables of docs/limits.md, generated from the constants that they describe. */
-import { REPEATED_KEYS, REPEATED_MILLIS } from "../../src/access/loading/Flights.js"
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import { OVERDUE_KEYS, OVERDUE_LOADS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
+import { REPEATED_KEYS, REPEATED_MILLIS } from "../../src/access/loading/Process.js"
 import * as Revalidations from "../../src/access/loading/Revalidations.js"
 import { UNSENT_BYTES } from "../../src/access/loading/Unsent.js"
 import * as TrackingTable from "../../src/access/node/TrackingTable.js"
@@ -281,7 +281,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "keys whose miss was not stored because the [cluster is slow](caching.md#a-slow-cluster)",
-      `the latest ${number(REPEATED_KEYS)} per cache and process are remembered, each for ` +
+      `the latest ${number(REPEATED_KEYS)} per process are remembered, each for ` +
       `${REPEATED_MILLIS / 1_000} seconds`,
       "the next slow miss of a forgotten key is not stored either"
     ]

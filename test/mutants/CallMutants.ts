@@ -110,8 +110,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A client closes before its calls have ended",
     source: "analysis",
     file: "promise/PendingCalls.ts",
-    find: "if (this.#isDrained()) stop()",
-    replace: "stop()",
+    find: " || this.#counts.plain > 0",
+    replace: "",
     test: {
       file: "promise/Closing.medium.test.ts",
       name: "waits for modify, and refuses new calls"

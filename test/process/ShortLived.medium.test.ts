@@ -92,7 +92,7 @@ describe("an embedded node", () => {
       .toMatch(/^Locked .* this process has already opened.*globalThis/)
   })
 
-  it.each([[[]], [["--allow-worker"]]])(
+  it.each([[[]], [["--allow-fs-write=*"]], [["--allow-fs-write=*", "--allow-worker"]]])(
     "names the permission model of Node.js, and not the disk: %j",
     async (allowed) => {
       const known = ["--permission", "--experimental-permission", "--allow-net"]
@@ -105,7 +105,6 @@ describe("an embedded node", () => {
         await printedBy(application(), program, [
           ...flags,
           "--allow-fs-read=*",
-          "--allow-fs-write=*",
           ...allowed
         ])
       )

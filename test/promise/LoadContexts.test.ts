@@ -74,13 +74,13 @@ it("the batch of a caller that has aborted stays whole, without the ids that nob
     }
   }))
 
-it("tags are computed for a caller that waits, if the first aborts during the load", () =>
+it("tags are computed in the context of the load, even if its caller has aborted meanwhile", () =>
   withClients(async (cache) => {
     const tags = () => [request.getStore()!]
     const { get } = cache.cached({ ...OPTIONS, load: () => sleep(500).then(Date.now), tags })
     request.run("gone", get, 1, { signal: AbortSignal.timeout(300) }).catch(() => {})
     const value = await request.run("waits", get, 1)
-    await cache.invalidateTags(["waits"])
+    await cache.invalidateTags(["gone"])
     expect(await request.run("later", get, 1)).not.toBe(value)
   }))
 

@@ -77,11 +77,20 @@ describe.each(READERS)("%s", (_, reader) => {
       }))
 
     it("does not wait for a refresh that has exceeded maxWait", () =>
-      withStaleValue(async ({ open }) => {
+      withStaleValue(async ({ open, warnings }) => {
         const cache = await open()
         await reader(cache, never, 1_000)()
         await after(1_500)
         expect(await secondsToClose(cache)).toBe(0)
+        expect(warnings).toEqual([expect.stringMatching(/not be refreshed.*maxWait/)])
+      }))
+
+    it("does not wait for a refresh whose key was deleted", () =>
+      withStaleValue(async ({ open, warnings }) => {
+        const cache = await open()
+        await reader(cache, never)()
+        await after(500).then(() => cache.delete("p:1"))
+        expect([await secondsToClose(cache), warnings]).toEqual([0, []])
       }))
 
     it("goes on waiting for a refresh that exceeds maxWait meanwhile", () =>

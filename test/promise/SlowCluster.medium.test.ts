@@ -76,11 +76,9 @@ it.each(["load", "loadMany"])(
     withSlowWrites(2_000, async ({ cache }) => {
       let loads = 0
       const loaders = { load: () => ++loads, loadMany: () => new Map([[1, ++loads]]) }
-      const { get } = cache.cached({
-        ...OPTIONS,
-        tags: () => ["t"],
-        [name]: loaders[name as "load"]
-      })
+      const options = { ...OPTIONS, tags: () => ["t"], [name]: loaders[name as "load"] }
+      // Some programs make their loading cache anew for each request.
+      const get = (id: number) => cache.cached(options).get(id)
       expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
       await sleep(6_000)
       expect([loads, await cache.get("p:1")]).toEqual([1, undefined])

@@ -266,7 +266,11 @@ export class SharedComputations {
         this.#whileClaimed(
           work,
           "IfFree",
-          leave,
+          () => {
+            leave()
+            // Its result cannot be stored any more.
+            this.#refreshes.end(work)
+          },
           (granted, lease) =>
             Effect.onExit(this.#replace(work, granted), () =>
               lease.hasExpired && this.#refreshes.expired(key, revision)

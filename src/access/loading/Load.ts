@@ -36,6 +36,10 @@ export class Load<Flight> implements Loading.Load {
     return this.state === "Abandoned" || this.state === "Ended"
   }
 
+  get isOverdue(): boolean {
+    return this.state === "Overdue" || this.state === "Kept"
+  }
+
   abortWith(abort: () => void): void {
     if (this.state === "Abandoned") return abort()
     if (this.state === "Ended") return

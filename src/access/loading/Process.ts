@@ -7,10 +7,15 @@ import type { Cancel } from "../Access.js"
 import { Alarms } from "./Alarms.js"
 import { Outages } from "./Outages.js"
 import type { Parts as OutageParts } from "./Outages.js"
+import { RecentKeys } from "./RecentKeys.js"
 import { Refreshes } from "./Refreshes.js"
 import { Turns } from "./Turns.js"
 import { Unsent } from "./Unsent.js"
 import type { Parts as UnsentParts } from "./Unsent.js"
+
+/** A slow miss counts as repeated within this time, if its key is among the latest so many. */
+export const REPEATED_MILLIS = 60_000
+export const REPEATED_KEYS = 10_000
 
 export interface Process {
   readonly afterIo: AfterIo
@@ -18,6 +23,8 @@ export interface Process {
   readonly refreshes: Refreshes
   readonly turns: Turns
   readonly unsent: Unsent
+  /** The keys whose miss has not waited for a slow claim. */
+  readonly unstored: RecentKeys
   /** Are called when the process closes its node or client. */
   readonly closers: Set<() => void>
   readonly isClosed: () => boolean
@@ -64,6 +71,7 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
       refreshes: new Refreshes(),
       turns: new Turns({ afterIo, ...timerOf(clock) }),
       unsent,
+      unstored: new RecentKeys(timerOf(clock).nowMillis, REPEATED_MILLIS, REPEATED_KEYS),
       closers,
       isClosed: () => isClosed,
       isIdle: () => closers.size === 0,

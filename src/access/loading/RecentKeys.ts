@@ -2,14 +2,14 @@
 import type { Key } from "../../contract/Key.js"
 
 export class RecentKeys {
-  readonly #dateMillis: () => number
+  readonly #nowMillis: () => number
   readonly #keptMillis: number
   readonly #limit: number
   /** When each key was added, the oldest first. */
   readonly #added = new Map<Key, number>()
 
-  constructor(dateMillis: () => number, keptMillis: number, limit = Infinity) {
-    this.#dateMillis = dateMillis
+  constructor(nowMillis: () => number, keptMillis: number, limit = Infinity) {
+    this.#nowMillis = nowMillis
     this.#keptMillis = keptMillis
     this.#limit = limit
   }
@@ -20,13 +20,13 @@ export class RecentKeys {
       if (this.#added.size < this.#limit && this.has(earlier)) break
       this.#added.delete(earlier)
     }
-    this.#added.set(key, this.#dateMillis())
+    this.#added.set(key, this.#nowMillis())
   }
 
   has(key: Key): boolean {
     const addedMillis = this.#added.get(key)
     // The clock may have been set back.
     return addedMillis !== undefined &&
-      Math.abs(this.#dateMillis() - addedMillis) < this.#keptMillis
+      Math.abs(this.#nowMillis() - addedMillis) < this.#keptMillis
   }
 }

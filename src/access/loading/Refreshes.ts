@@ -10,8 +10,9 @@ const EXPIRIES = 3
 /** The expiries of so many values are counted. */
 const COUNTED_VALUES = 10_000
 
-const CUT_OFF = "the client was closed before the refresh had ended. `close` waits for up " +
-  "to requestTimeout: raise that, or leave out staleFor"
+const CUT_OFF = "the client was closed before the refresh had ended. `close` waits for up to " +
+  "requestTimeout, but not for a refresh that has exceeded maxWait or has called `close`. Raise " +
+  "those limits, or leave out staleFor"
 
 export const NOT_BEGUN = "the client was closed while this refresh, and perhaps others, waited " +
   "for earlier ones. Use loadMany, or leave out staleFor"
@@ -20,8 +21,10 @@ export const FROZEN = `this process was frozen or blocked during ${EXPIRIES} att
   "to refresh the value. On a serverless platform that freezes it between calls, leave out staleFor"
 
 export class Refreshes {
-  /** The refreshes that a closing client waits for, each with the function that reports it. */
-  readonly #awaited = new Map<object, (why: string) => void>()
+  /** Each with the function that reports it. */
+  readonly #running = new Map<object, (why: string) => void>()
+  /** The running refreshes that a closing client waits for. */
+  readonly #awaited = new Set<object>()
   /** By revision and key, the oldest first. */
   readonly #expiries = new Map<string, number>()
   #onEnd: (() => void) | undefined
@@ -35,7 +38,8 @@ export class Refreshes {
   }
 
   begin(refresh: object, report: (why: string) => void): void {
-    this.#awaited.set(refresh, report)
+    this.#running.set(refresh, report)
+    this.#awaited.add(refresh)
   }
 
   /** Its load has lasted `maxWait`, and may hang. A `close` that already waits for it goes on. */
@@ -44,6 +48,7 @@ export class Refreshes {
   }
 
   end(refresh: object): void {
+    this.#running.delete(refresh)
     if (this.#awaited.delete(refresh)) this.#onEnd?.()
   }
 
@@ -54,7 +59,7 @@ export class Refreshes {
 
   /** The client waits no longer. */
   cutOff(): void {
-    for (const report of this.#awaited.values()) report(CUT_OFF)
+    for (const report of this.#running.values()) report(CUT_OFF)
   }
 
   /**

@@ -75,10 +75,13 @@ const failures: Readonly<Record<DiskError["reason"], Explain>> = {
   })
 }
 
-const denied: Explain = ({ attempt, folder, why }) => ({
+/** Whether the permission model of Node.js has refused a call. */
+export const isDenied = (cause: unknown): boolean => Object(cause).code === "ERR_ACCESS_DENIED"
+
+const denied: Explain = ({ folder, why }) => ({
   reason: "Failed",
   message: `The permission model of Node.js keeps this node from using the data folder ${folder} ` +
-    `(${attempt}: ${why}). A node needs fsync, which that model forbids. Start this process ` +
+    `(${why}). A node needs fsync, which that model forbids. Start this process ` +
     "without the permission model, or run the nodes as servers and use connect."
 })
 
@@ -86,8 +89,7 @@ const denied: Explain = ({ attempt, folder, why }) => ({
 export const fromDisk = (folder: string) => (cause: DiskError): StorageError => {
   const { file, operation, reason } = cause
   const attempt = `${operation} of ${file}`
-  const isDenied = Object(cause.cause).code === "ERR_ACCESS_DENIED"
-  const explain = isDenied ? denied : failures[reason]
+  const explain = isDenied(cause.cause) ? denied : failures[reason]
   const failure = explain({ folder, attempt, why: describe(cause.cause) })
   return new StorageError({ ...failure, cause })
 }
