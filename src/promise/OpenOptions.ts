@@ -42,8 +42,8 @@ export interface RedisOptions {
   /** The path of a file of users and their rules (docs/permissions.md). ACL LOAD reads it again. */
   readonly usersFile?: string | undefined
   /**
-   * After this time without a leader, but at least five election timeouts, the node closes the
-   * Redis connections that need a leader. 0 keeps them open. Default 5 seconds.
+   * After this time without a leader or with a hung disk, but at least five election timeouts, the
+   * node closes the Redis connections that need a leader. 0 keeps them open. Default 5 seconds.
    */
   readonly leaderlessTimeout?: Duration | undefined
 }

@@ -243,6 +243,8 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
   readonly watchSync?: (() => () => boolean) | undefined
   /** How long each sync of the log took. Absent if the storage has no disk. */
   readonly syncDurations?: Histogram
+  /** @internal Rises while a slow disk works on one write, which may take several syncs. */
+  readonly finishedSyncs?: (() => number) | undefined
   readonly snapshots: Snapshots
   /**
    * Keeps the latest snapshot readable until the returned function is called, even if newer ones

@@ -39,6 +39,8 @@ export interface Tail extends Omit<LogRecord.Head, "_tag"> {
 export class LogWriter {
   /** A sync that directly follows its write is timed together with that write. */
   readonly syncDurations = new Histogram()
+  /** See `Storage.finishedSyncs`. */
+  finishedSyncs = 0
   readonly #clock: Clock.Clock
   readonly #disk: Disk["Type"]
   readonly #incarnation: string
@@ -191,6 +193,7 @@ export class LogWriter {
     this.#pace.began(bytes)
     return () => {
       this.syncDurations.add(elapsedMicros())
+      this.finishedSyncs++
       this.#pace.ended()
     }
   }
@@ -237,8 +240,15 @@ export class LogWriter {
     const head = { ...this.#tail, formatVersion }
     const created = Segment.create(this.#incarnation, this.#lastSegment().sequence + 1, head)
     const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow())
+    const counted = (sync: Effect.Effect<void, DiskError>) =>
+      Effect.map(sync, () => void this.finishedSyncs++)
+    const disk: Disk["Type"] = {
+      ...this.#disk,
+      sync: (file) => counted(this.#disk.sync(file)),
+      syncDirectory: counted(this.#disk.syncDirectory)
+    }
     return Effect.map(
-      Effect.zipRight(synced, Effect.provideService(created, Disk, this.#disk)),
+      Effect.zipRight(synced, Effect.provideService(created, Disk, disk)),
       (segment) => {
         const { lastIndex, segments } = this.#tail
         this.#tail = { ...head, segments: [...segments, { ...segment, beforeIndex: lastIndex }] }

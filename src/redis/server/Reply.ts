@@ -9,13 +9,12 @@ import type { Steps } from "../../base/Steps.js"
 import type { KeyPositions } from "../../contract/KeyPositions.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
 import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
-import { explain } from "../../service/RequestRules.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Server } from "../commands/Command.js"
 import type { ClientCaching } from "../state/ClientCaching.js"
 import type { PendingReply } from "./PendingReply.js"
-import { NO_AUTHENTICATION, REFUSALS, UNKNOWN_OUTCOME } from "./Refusals.js"
+import { NO_AUTHENTICATION, textOf, UNKNOWN_OUTCOME } from "./Refusals.js"
 import type { Request } from "./Request.js"
 
 /**
@@ -129,7 +128,7 @@ const writeAll = (
     case "Refused":
       return isNeverRefused(request)
         ? run(request, out, client, server)
-        : out.error(explain(REFUSALS[outcome.reason], outcome))
+        : out.error(textOf(outcome, server.diskStallMillis()))
     case "Readable":
       return OverdueKeys.exist(server.store, outcome.nowMillis)
         ? server.store.overdue.hide(outcome.nowMillis, () => run(request, out, client, server))

@@ -73,8 +73,8 @@ export interface Options {
    */
   readonly scriptWorkLimit?: number
   /**
-   * After this time without a leader, but at least five election timeouts, the node closes the
-   * Redis connections that need a leader. 0 keeps them open. Default 5 seconds.
+   * After this time without a leader or with a hung disk, but at least five election timeouts, the
+   * node closes the Redis connections that need a leader. 0 keeps them open. Default 5 seconds.
    */
   readonly leaderlessTimeout?: Duration.DurationInput | undefined
   /** Read mode of a new connection. Default `linearizable`. */
@@ -156,7 +156,7 @@ export const table: Table<Checked> = {
       placeholder: "MS",
       warnsOfVariable: true,
       section: "clients",
-      help: "disconnect Redis clients after so long without a leader; 0: never"
+      help: "disconnect Redis clients after so long without a leader or with a hung disk; 0: never"
     }
   },
   scriptWorkLimit: {

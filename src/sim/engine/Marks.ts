@@ -144,7 +144,8 @@ export const required = [
 const ofClients = [
   "write of a client shed",
   "bulk load outlasted the timeout",
-  "connection ended for lack of a leader"
+  "connection ended for lack of a leader",
+  "connection ended for a hung disk"
 ] as const
 
 export type Mark = (typeof required | typeof ofClients)[number]

@@ -1,7 +1,7 @@
 /**
  * Adds Redis clients to a run, and the events that matter most to their connections: planned stops,
  * also of a node without a leader, outages after which a node catches up by a snapshot, and
- * partitions that are long enough for a node to end its connections.
+ * partitions and stalls of a disk that are long enough for a node to end its connections.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, Scenario } from "./Scenario.js"
@@ -13,6 +13,11 @@ const EVENTS_LIMIT = 4
 const STOP_MICROS = 3_000_000
 
 const PARTITION = { perMille: 200, leastMicros: 5_000_000, mostMicros: 9_000_000 }
+
+const STALL_PER_MILLE = 200
+
+/** The election timeouts after which a leader with a stalled disk has a successor. */
+const STEP_DOWN_TIMEOUTS = 5
 
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   const { electionTimeoutMillis, faults, nodes, safetyMicros } = scenario
@@ -44,12 +49,17 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     }
   }
   const hasPartition = dice.chance(PARTITION.perMille)
-  if (hasPartition) added.push(partition)
+  const stall: Fault = {
+    ...partition,
+    forMicros: partition.forMicros + STEP_DOWN_TIMEOUTS * 1_000 * electionTimeoutMillis,
+    trouble: { _tag: "Stall", node: dice.chance(500) ? "leader" : dice.below(nodes) }
+  }
+  const long = hasPartition ? [partition] : dice.chance(STALL_PER_MILLE) ? [stall] : []
   return {
     ...scenario,
     application: "redis",
     redisClients,
-    safetyMicros: safetyMicros + (hasPartition ? partition.forMicros : 0),
-    faults: [...faults, ...added].sort((one, other) => one.atMicros - other.atMicros)
+    safetyMicros: safetyMicros + (long[0]?.forMicros ?? 0),
+    faults: [...faults, ...added, ...long].sort((one, other) => one.atMicros - other.atMicros)
   }
 }

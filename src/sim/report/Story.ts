@@ -170,7 +170,7 @@ export const invariants: Readonly<Record<string, string>> = {
   "messages-in-order": "a subscriber gets later messages only, once and in the order of the log",
   "no-lost-message": "a subscriber that stays connected gets every message",
   "not-executed": "a command that is refused, or is unanswered at an orderly close, has no effect",
-  "kept-clients": "a node that loses its leader keeps its clients for 5 s, and its stale readers",
+  "kept-clients": "a node without a leader or a disk keeps its clients for 5 s, and stale readers",
   "planned-stop": "a node that stops closes its connections instead of refusing requests",
   "watch": "a transaction is aborted if a watched key has changed, and only then",
   "convergence": "replicas that have applied the same log hold the same state",
