@@ -1,23 +1,25 @@
 /**
- * The manual's recipes for ioredis, node-redis, BullMQ and redis-py, with writers, subscribers and
- * workers. Each run fails unless all of them work again, and a fault lasts until they do.
+ * The manual's recipes for Node.js, Python, Go and Java, with writers, subscribers and workers.
+ * Each run fails unless all of them work again, and a fault lasts until they do.
  */
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { isPermitted } from "../chaos/Unshare.mjs"
 import { cleanUp, temporaryFolder } from "../process/Cluster.js"
+import * as Languages from "./recipes/Languages.mjs"
 import { LIMIT_MILLIS, run } from "./recipes/Run.mjs"
-import { install } from "./Venv.mjs"
 
 const assertNone = (clients, isWrong) => assert.deepStrictEqual(clients.filter(isWrong), [])
 
 const hasLostOrRepeated = ({ lost, repeated }) => lost + repeated > 0
+
+const ALL = { hasAllLanguages: true }
 
 const canRun = isPermitted() || process.env.CI
 
 describe.runIf(canRun)("clients with the manual's recipes", { timeout: LIMIT_MILLIS }, () => {
   let programs
   beforeAll(
-    async () => void (programs = await install(temporaryFolder(), "requirements-redis.txt")),
+    async () => void (programs = await Languages.build(temporaryFolder())),
     LIMIT_MILLIS
   )
   afterAll(cleanUp)
@@ -26,23 +28,28 @@ describe.runIf(canRun)("clients with the manual's recipes", { timeout: LIMIT_MIL
   const through = (fault, options) =>
     run({ fault, programs, flags: ["--election-timeout", "1s"], ...options })
 
-  it.each(["kill", "power loss", "freeze"])(
-    "lose no write in a %s of the leader",
-    async (fault) => {
-      assertNone(await through(fault), ({ lost }) => lost > 0)
-    }
-  )
+  it.each([
+    ["kill", { ...ALL, password: "tea-for-2" }],
+    ["power loss", ALL],
+    ["freeze", {}]
+  ])("lose no write in a %s of the leader", async (fault, options) => {
+    assertNone(await through(fault, options), ({ lost }) => lost > 0)
+  })
 
   it("repeat no write in a rolling restart, and keep no timer of a closed connection", async () => {
-    const clients = await through("rolling restart")
+    const clients = await through("rolling restart", ALL)
     assertNone(clients, hasLostOrRepeated)
     assertNone(clients, ({ errors }) => /Socket timeout/.test(errors))
   })
 
-  it.each(["partition", "follower partition"])(
+  it("repeat no write in transfers of the leadership", async () => {
+    assertNone(await through("transfers", { ...ALL, pauseMillis: 50 }), hasLostOrRepeated)
+  })
+
+  it.each([["partition", ALL], ["follower partition", {}], ["hung disk", ALL]])(
     "leave their node in a %s, and repeat no write",
-    async (fault) => {
-      assertNone(await through(fault), hasLostOrRepeated)
+    async (fault, options) => {
+      assertNone(await through(fault, options), hasLostOrRepeated)
     }
   )
 

@@ -5,8 +5,10 @@ import { join } from "node:path"
 const codeOf = (page, pattern) =>
   pattern.exec(readFileSync(join(import.meta.dirname, "../../../docs", page), "utf8"))[0]
 
-const evaluate = (code, scope = {}) =>
-  new Function(...Object.keys(scope), code)(...Object.values(scope))
+const evaluate = (code, given = {}) => {
+  const scope = { password: process.env.REDIS_PASSWORD, ...given }
+  return new Function(...Object.keys(scope), code)(...Object.values(scope))
+}
 
 const recipe = (pattern) => codeOf("redis-clients.md", pattern)
 
@@ -18,7 +20,9 @@ export const ioredis = (Redis) => {
   return { Cluster, Sentinel, Service }
 }
 
-export const ping = (subscriber) => evaluate(recipe(/^setInterval.*/m), { subscriber })
+export const ping = (subscriber) => evaluate(recipe(/^setInterval.*ping.*/m), { subscriber })
+
+export const read = (subscriber) => evaluate(recipe(/^setInterval.*exists.*/m), { subscriber })
 
 export const nodeRedis = ({ createSentinel }, nodes, error) =>
   evaluate(`return ${recipe(/createSentinel\(.*?(?=```)/s)}`, {
@@ -44,4 +48,8 @@ export const workerOptions = (connection) =>
 
 export const within = evaluate(`${recipe(/^const within.*?\n\n/ms)}return within`)
 
-export const PYTHON = recipe(/^# redis-py.*?(?=```)/ms)
+/** The block of another language that begins with this comment. */
+export const blockOf = (comment) =>
+  codeOf("other-languages.md", new RegExp(`^${comment}\\b.*?(?=\`\`\`)`, "ms"))
+
+export const RQ_WORKER = codeOf("other-languages.md", /rq worker .*/).split(" ")

@@ -10,7 +10,10 @@ export const LIMIT_MILLIS = 600_000
  * again, never settles a write, or ends its process.
  *
  * - `fault` is a key of `FAULTS`, and `millis` its duration, if it has one.
- * - `flags` are for the nodes, and `programs` is the folder of a Python with redis-py.
+ * - `flags` are for the nodes, which may have a `password`. `main` is another program for them.
+ * - `programs` is what Languages.mjs has built. Of these, only redis-py runs without
+ *   `hasAllLanguages`.
+ * - `pauseMillis` is the time between two writes.
  * - `isBounded` applies the manual's `within`.
  */
 export const run = async (scenario) => {
@@ -19,7 +22,7 @@ export const run = async (scenario) => {
     join(import.meta.dirname, "scenario.mjs"),
     JSON.stringify(scenario)
   ]
-  const limit = { timeout: LIMIT_MILLIS, killSignal: "SIGKILL" }
+  const limit = { timeout: LIMIT_MILLIS, killSignal: "SIGKILL", maxBuffer: Infinity }
   const { stdout } = await promisify(execFile)("unshare", [...unshare, ...words], limit)
   return JSON.parse(stdout)
 }

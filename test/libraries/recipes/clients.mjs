@@ -80,6 +80,8 @@ const LIBRARIES = {
         await ioredisSubscriber(`${name}, subscriber`, open(addresses))
       }
     }
+    // The examples give their sentinels no password.
+    if (process.env.REDIS_PASSWORD !== undefined) return
     ioredisWriter("examples", connect(nodes.map(({ host }) => `redis://${host}`).join()))
   },
 
@@ -90,11 +92,15 @@ const LIBRARIES = {
         const name = `node-redis ${version}${order}, Sentinel`
         const writer = await Manual.nodeRedis(library, sentinels, emitted(name))
         void keepWriting(name, (serial) => writer.rPush(name, serial))
+        const multi = name.replace(",", " (MULTI),")
+        const other = await Manual.nodeRedis(library, sentinels, emitted(multi))
+        void keepWriting(multi, (serial) => other.multi().rPush(multi, serial).lLen(multi).exec())
       }
       const name = `node-redis ${version} (reversed), Sentinel, subscriber`
       report(name, "receiver")
       const subscriber = await Manual.nodeRedis(library, nodes.toReversed(), emitted(name))
       await subscriber.subscribe("news", received(name))
+      Manual.read(subscriber)
     }
   },
 

@@ -7,7 +7,8 @@ import { Redis } from "ioredis"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { importSources } from "../../bench/Sources.mjs"
-import { PYTHON } from "./Manual.mjs"
+import * as Languages from "./Languages.mjs"
+import * as Manual from "./Manual.mjs"
 import { HTTP_PORT, startService } from "./Service.mjs"
 
 if (process.pid !== 1) throw new Error("this program changes the network. Start it with Run.mjs")
@@ -24,15 +25,28 @@ const TIMEOUTS_MILLIS = 16_000
 /** With a delayed job, a worker blocks for 10 s at a time. The second of these replies is late. */
 const IDLE_MILLIS = 19_000
 
-const { fault, flags = [], millis, programs, ...options } = JSON.parse(process.argv[2])
+const TRANSFERS = 4
+
+const { fault, flags = [], millis, password, programs, ...options } = JSON.parse(process.argv[2])
+const { hasAllLanguages, pauseMillis = PAUSE_MILLIS } = options
 
 Namespaces.prepare()
 const network = new Namespaces(3)
-const cluster = new FaultyCluster(3, network, MAIN, "/run", [
+const hanging = {
+  NODE_OPTIONS: `--require ${join(import.meta.dirname, "../../process/HungDisk.cjs")}`
+}
+const login = password ? { RAFTCACHE_REQUIREPASS: password } : {}
+const optionsOf = network.options.bind(network)
+network.options = (node) => ({ ...optionsOf(node), environment: { ...hanging, ...login } })
+const cluster = new FaultyCluster(3, network, options.main ?? MAIN, "/run", [
   "--http",
   `0.0.0.0:${HTTP_PORT}`,
   ...flags
 ])
+for (const node of password ? cluster.nodes : []) {
+  const connect = node.connect.bind(node)
+  node.connect = () => connect().then((client) => client.send("AUTH", password).then(() => client))
+}
 await cluster.complete()
 const leader = await cluster.agreed()
 const victim = fault === "follower partition" ? cluster.others(leader)[0] : leader
@@ -48,30 +62,39 @@ const errors = (line) => {
   events[event.name] ??= []
   events[event.name].push(event)
 }
-const setup = JSON.stringify({
-  nodes,
-  service: service.address,
-  pauseMillis: PAUSE_MILLIS,
-  ...options
-})
+const setup = JSON.stringify({ nodes, service: service.address, pauseMillis, ...options })
+Languages.writeModules("/run/python", nodes)
+const environment = password ? { REDIS_PASSWORD: password } : {}
+const start = ([command, ...words]) =>
+  new Program(words, { command, environment, errors, workingFolder: "/run/python" })
+const python = (program, ...words) => start([join(programs.python, program), ...words])
+const addresses = nodes.map(({ host, port }) => `${host}:${port}`)
 const processes = [
   ...["ioredis", "node-redis", "BullMQ"].map((library) =>
-    new Program([setup, library], { script: join(import.meta.dirname, "clients.mjs"), errors })
+    start([process.execPath, join(import.meta.dirname, "clients.mjs"), setup, library])
   ),
-  new Program([join(import.meta.dirname, "clients.py"), setup, PYTHON], {
-    command: join(programs, "python"),
-    errors
-  })
+  python("python", "clients.py", setup),
+  ...(hasAllLanguages ? programs.commands : [])
+    .map((command) => start([...command, String(pauseMillis), ...addresses]))
 ]
 for (const { ended } of processes) void ended.then(() => process.exit(1))
 await Promise.all(processes.map((each) => each.said(/started/)))
 const names = Object.keys(events).sort()
 
+if (hasAllLanguages) {
+  void python("celery", "--app", "tasks", "worker", "--pool", "solo").ended.then(() =>
+    process.exit(1)
+  )
+  // Like Restart=always of systemd.
+  const rq = () => python(...Manual.RQ_WORKER, "--quiet").ended.then(() => setTimeout(100)).then(rq)
+  void rq()
+}
+
 // Messages and jobs come from the healthy side of the cluster.
 const ignore = () => {}
-const redis = new Redis({ ...nodes[1], maxRetriesPerRequest: null }).on("error", ignore)
+const redis = new Redis({ ...nodes[1], password, maxRetriesPerRequest: null }).on("error", ignore)
 const queueOf = (name) => new Queue(name, { connection: redis }).on("error", ignore)
-const queues = names.filter((name) => name.endsWith("worker")).map(queueOf)
+const queues = names.filter((name) => /^BullMQ.*worker$/.test(name)).map(queueOf)
 const feed = () =>
   setInterval(() => {
     redis.publish("news", Date.now()).catch(ignore)
@@ -145,6 +168,17 @@ const FAULTS = {
   freeze: () => victim.program.pause(),
   partition: () => links("cut", victim),
   "follower partition": () => links("cut", victim),
+  async "hung disk"() {
+    void victim.program.signal("SIGUSR2")
+    // The signal takes a moment, in which requests still succeed.
+    await victim.program.said(/the disk hangs/)
+  },
+  async transfers() {
+    for (let left = TRANSFERS; left > 0; left--) {
+      await (await cluster.agreed()).ask((client) => client.send("RAFT", "TRANSFER"))
+      await allWork()
+    }
+  },
   async "healed partition"() {
     links("cut", victim)
     await setTimeout(millis)
@@ -191,11 +225,18 @@ await allWork()
 await allSettle()
 await allWork()
 
+/** The serial numbers of a writer. */
+const storedBy = async (name) => {
+  if (/^BullMQ.*producer$/.test(name)) {
+    return (await queueOf(name).getWaiting()).map((job) => job.name)
+  }
+  const items = await redis.lrange(name === "RQ, producer" ? "rq:queue:RQ" : name, 0, -1)
+  return name === "Celery, producer" ? items.map((item) => JSON.parse(item).headers.id) : items
+}
+
 const resultOf = async (name) => {
   const acknowledged = eventsOf(name, "ok").flatMap(({ serial }) => serial?.toString() ?? [])
-  const stored = name.endsWith("producer")
-    ? (await queueOf(name).getWaiting()).map((job) => job.name)
-    : await redis.lrange(name, 0, -1)
+  const stored = await storedBy(name)
   const distinct = new Set(stored)
   return {
     name,
