@@ -1,4 +1,6 @@
 import { expect, it } from "@effect/vitest"
+import { vi } from "vitest"
+import * as SystemTime from "../../../src/live/SystemTime.js"
 import * as TcpConnection from "../../../src/live/tcp/TcpConnection.js"
 import type { Handlers } from "../../../src/service/Socket.js"
 import * as Frame from "../../../src/wire/Frame.js"
@@ -21,4 +23,18 @@ it.each([
   reader.received(frame.subarray(50))
   reader.closed()
   expect(events).toEqual(expected)
+})
+
+it("a peer is not heard from the third ping without a sign of it, long before the link ends", () => {
+  let [reader, ping] = [{} as Handlers, () => {}]
+  using _ = vi.spyOn(SystemTime, "every").mockImplementation((_, work) => (ping = work, () => {}))
+  const socket = { read: (handlers: Handlers) => reader = handlers, waitingBytes: 1 }
+  const limits = { handshakeMillis: 1_000, pingMillis: 1_000 }
+  const ignore = () => {}
+  const handlers = { payload: ignore, drained: ignore, closed: ignore }
+  const { establish, isHeard, isOpen } = TcpConnection.open(socket as never, limits, handlers)
+  establish(13)
+  expect([1, 2, 3].map(() => (ping(), isHeard()))).toEqual([true, true, false])
+  reader.received(Frame.encode(new Uint8Array()))
+  expect([isOpen(), isHeard()]).toEqual([true, true])
 })

@@ -44,6 +44,7 @@ describe("a node that serves clients", () => {
       assert.deepStrictEqual(yield* Queue.take(first.notes), promises)
       assert.deepStrictEqual(yield* Queue.take(first.notes), serves("127.0.0.1:6379"))
       assert.isTrue(n1.endpoints.isConnected("n2"))
+      assert.deepStrictEqual(["n2", "n3"].map(n1.endpoints.isHeard!), [true, false])
       n1.endpoints.announce({ ...HERE, port: 6380 })
       assert.deepStrictEqual(yield* Queue.take(first.notes), promises)
       assert.deepStrictEqual(yield* Queue.take(first.notes), serves("127.0.0.1:6380"))

@@ -191,3 +191,18 @@ describe("a log that is synced once a second", () => {
       assert.strictEqual((yield* Effect.flip(recover(disk))).reason, "Corrupt")
     }))
 })
+
+it.effect("a log counts each sync of a write that begins a segment, for a slow disk to show", () =>
+  Effect.gen(function*() {
+    const storage = yield* Storage
+    const counts: Array<number> = []
+    for (const write of [agreed, later([2, 2_000]), later([3, 10])]) {
+      yield* inEffects(storage).persist([write])
+      counts.push(storage.finishedSyncs!())
+    }
+    // The old segment, the new one, and their folder.
+    assert.deepStrictEqual(counts.map((count) => count - counts[0]!), [0, 0, 3])
+  }).pipe(Effect.provide(Layer.provide(
+    WriteAheadLog.layer({ ...options, segmentLimitBytes: 1_000 }),
+    MemoryDisk.layer(MemoryDisk.make())
+  ))))
