@@ -243,8 +243,8 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
   readonly watchSync?: (() => () => boolean) | undefined
   /** How long each sync of the log took. Absent if the storage has no disk. */
   readonly syncDurations?: Histogram
-  /** @internal Rises while a slow disk works on one write, which may take several syncs. */
-  readonly finishedSyncs?: (() => number) | undefined
+  /** @internal Absent if the storage has no disk. */
+  readonly syncs?: Syncs | undefined
   readonly snapshots: Snapshots
   /**
    * Keeps the latest snapshot readable until the returned function is called, even if newer ones
@@ -260,3 +260,10 @@ export class Storage extends Context.Tag("raftcache/Storage")<Storage, {
    */
   readonly hasRejoined: Effect.Effect<void, StorageError>
 }>() {}
+
+/** Tells a slow disk from one that hangs. One write of the log may take several syncs. */
+export interface Syncs {
+  readonly finished: number
+  /** The size of the sync that has begun last. */
+  readonly lastBytes: number
+}

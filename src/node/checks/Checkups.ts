@@ -36,6 +36,8 @@ const progressOf = ({ applied, commit, log, role, term }: State): Progress | und
   role === "Leader" && log.termAt(commit) === term ? { applied, commit } : undefined
 
 export class Checkups {
+  /** See `Node.leaderCommit`. */
+  leaderCommit = 0
   readonly #parts: Parts
   /** The last checkup that was sent, and when, by the monotonic clock. */
   #sent = { id: -1, atMillis: 0 }
@@ -96,6 +98,8 @@ export class Checkups {
     const millis = Math.max(0, Math.floor(clock.unsafeCurrentTimeMillis()))
     core.send(from, { _tag: "ClockReading", id: message.id, millis })
     comparisons.heard(from, message)
-    if (message.progress !== undefined) applying.leaderPassed(message.progress)
+    if (message.progress === undefined) return
+    this.leaderCommit = message.progress.commit
+    applying.leaderPassed(message.progress)
   }
 }

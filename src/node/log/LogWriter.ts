@@ -39,8 +39,8 @@ export interface Tail extends Omit<LogRecord.Head, "_tag"> {
 export class LogWriter {
   /** A sync that directly follows its write is timed together with that write. */
   readonly syncDurations = new Histogram()
-  /** See `Storage.finishedSyncs`. */
-  finishedSyncs = 0
+  /** See `Storage.syncs`. */
+  readonly syncs = { finished: 0, lastBytes: 0 }
   readonly #clock: Clock.Clock
   readonly #disk: Disk["Type"]
   readonly #incarnation: string
@@ -191,9 +191,10 @@ export class LogWriter {
   #measure(bytes: number): () => void {
     const elapsedMicros = Ticker.stopwatch(this.#clock)
     this.#pace.began(bytes)
+    this.syncs.lastBytes = bytes
     return () => {
       this.syncDurations.add(elapsedMicros())
-      this.finishedSyncs++
+      this.syncs.finished++
       this.#pace.ended()
     }
   }
@@ -229,6 +230,7 @@ export class LogWriter {
       const next = advance(this.#tail, writes)
       const records = writes.map(toRecord)
       const frame = this.#encode(records, false)
+      this.syncs.lastBytes = frame.length
       yield* this.#disk.append(this.#lastSegment().file, frame)
       yield* this.#disk.sync(this.#lastSegment().file)
       this.#written(records, next, frame.length)
@@ -241,7 +243,7 @@ export class LogWriter {
     const created = Segment.create(this.#incarnation, this.#lastSegment().sequence + 1, head)
     const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow())
     const counted = (sync: Effect.Effect<void, DiskError>) =>
-      Effect.map(sync, () => void this.finishedSyncs++)
+      Effect.map(sync, () => void this.syncs.finished++)
     const disk: Disk["Type"] = {
       ...this.#disk,
       sync: (file) => counted(this.#disk.sync(file)),

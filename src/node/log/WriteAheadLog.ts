@@ -87,7 +87,7 @@ const make = (
       persist: (writes, done) => writer.persist(writes, done),
       readEntries: (from, wantedBytes) => index.read(disk, from, wantedBytes),
       watchSync: () => writer.watchSync(),
-      finishedSyncs: () => writer.finishedSyncs,
+      syncs: writer.syncs,
       syncDurations: writer.syncDurations,
       snapshots: SnapshotFiles.make(disk, clusterId, blockBytes, options.snapshotBufferBytes),
       holdSnapshot: (latest) => writer.hold(latest),

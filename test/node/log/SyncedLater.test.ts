@@ -198,10 +198,12 @@ it.effect("a log counts each sync of a write that begins a segment, for a slow d
     const counts: Array<number> = []
     for (const write of [agreed, later([2, 2_000]), later([3, 10])]) {
       yield* inEffects(storage).persist([write])
-      counts.push(storage.finishedSyncs!())
+      counts.push(storage.syncs!.finished)
     }
     // The old segment, the new one, and their folder.
     assert.deepStrictEqual(counts.map((count) => count - counts[0]!), [0, 0, 3])
+    yield* inEffects(storage).persist([persist({ append: [entry(4, 1, 5_000)] })])
+    assert.closeTo(storage.syncs!.lastBytes, 5_000, 100)
   }).pipe(Effect.provide(Layer.provide(
     WriteAheadLog.layer({ ...options, segmentLimitBytes: 1_000 }),
     MemoryDisk.layer(MemoryDisk.make())
