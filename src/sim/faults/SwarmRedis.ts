@@ -49,8 +49,9 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     }
   }
   const hasPartition = dice.chance(PARTITION.perMille)
+  // It begins after the other faults, because it only matters while the other nodes commit.
   const stall: Fault = {
-    ...partition,
+    atMicros: safetyMicros,
     forMicros: partition.forMicros + STEP_DOWN_TIMEOUTS * 1_000 * electionTimeoutMillis,
     trouble: { _tag: "Stall", node: dice.chance(500) ? "leader" : dice.below(nodes) }
   }
