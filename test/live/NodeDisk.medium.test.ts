@@ -87,7 +87,7 @@ describe("a folder on disk", () => {
         }))
     }))
 
-  it.scoped("cannot be used by a second process, which gets a helpful message", () =>
+  it.scoped("cannot be opened twice in a process, which gets a helpful message", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const storage = NodeDisk.layerStorage(folder, StorageContract.options)
@@ -95,7 +95,7 @@ describe("a folder on disk", () => {
       const error = yield* Effect.flip(Effect.scoped(Layer.build(Layer.fresh(storage))))
       assert.strictEqual(error.reason, "Locked")
       assert.include(error.message, `The data folder ${folder} is in use`)
-      assert.include(error.message, "Stop that node")
+      assert.include(error.message, "Close that node first")
     }))
 
   it.scoped("cannot be a file", () =>
