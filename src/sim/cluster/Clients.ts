@@ -391,6 +391,7 @@ export class Clients {
     text: () => string
   ): void {
     this.#world.progressed()
+    this.#world.recorder.mixValue([call.id, traceOutcome, call.answer])
     call.outcome = outcome
     if (outcome === "done") {
       const clocks = this.#hosts.map(({ clock }) => clock)

@@ -35,6 +35,7 @@ import * as TailOracle from "../oracles/process/TailOracle.js"
 import { TickOracle } from "../oracles/process/TickOracle.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
 import * as AdmissionMarks from "./AdmissionMarks.js"
+import * as OutcomeHash from "./OutcomeHash.js"
 import type { Replica } from "./ReplicaWatch.js"
 import * as ReplicaWatch from "./ReplicaWatch.js"
 
@@ -130,7 +131,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   })
   const started = Effect.map(
     Effect.zipRight(setClock, node),
-    (each) => line.watch(queues.watch(each))
+    (each) => line.watch(queues.watch(OutcomeHash.watch(world.recorder, each)))
   )
   return Layer.scoped(Node, Effect.map(started, (each) => AdmissionMarks.watch(world, each))).pipe(
     Layer.provide(Layer.merge(ports, machine))

@@ -2,6 +2,7 @@
  * Records a run. Always computes a rolling hash of everything that happens, by which two runs can
  * be compared. Keeps the events themselves only for a requested range.
  */
+import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Checkpoint } from "../report/Report.js"
 import type { TraceEvent } from "./Trace.js"
 
@@ -81,6 +82,20 @@ export class Recorder {
       if ((at & 3) === 3) this.mix(word)
     }
     this.mix(word)
+  }
+
+  /** Adds plain data to the hash. The order of an object's fields does not matter. */
+  mixValue(value: unknown): void {
+    if (value instanceof Uint8Array) return this.mixBytes(value)
+    if (typeof value !== "object" || value === null) {
+      return this.mixBytes(Latin1.encode(String(value)))
+    }
+    const fields = value as Readonly<Record<string, unknown>>
+    for (const name of Object.keys(fields).sort()) {
+      if (fields[name] === undefined) continue
+      this.mixValue(name)
+      this.mixValue(fields[name])
+    }
   }
 
   /**

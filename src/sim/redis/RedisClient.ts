@@ -116,6 +116,7 @@ export class RedisClient {
   }
 
   #received(text: string): void {
+    this.#parts.world.recorder.mixValue(text)
     if (this.#state === "Gone") return
     this.#unparsed += text
     for (let next; (next = Replies.parse(this.#unparsed, 0)) !== undefined;) {
@@ -139,6 +140,7 @@ export class RedisClient {
   }
 
   #closed(how: Ending): void {
+    this.#parts.world.recorder.mixValue(how)
     if (this.#state === "Gone") return
     if (this.#state === "Sending") this.socket.client.end()
     this.transcript.ending = how

@@ -59,6 +59,27 @@ describe("the trace hash", () => {
     assert.notStrictEqual(hashOfBytes([1, 2], [3]), hashOfBytes([1], [2, 3]))
   })
 
+  it("depends on each field of an outcome, but not on the order of the fields", () => {
+    const hashOfValue = (value: unknown): string => {
+      const recorder = new Recorder(undefined)
+      recorder.mixValue(value)
+      return recorder.hash
+    }
+    const all = [
+      { _tag: "Refused", reason: "NoLeader" },
+      { _tag: "Refused", reason: "Stopping" },
+      { _tag: "Refused", busy: "Stopping" },
+      { _tag: "Done", index: 1, answer: Uint8Array.of(1) },
+      { _tag: "Done", index: 2, answer: Uint8Array.of(1) },
+      { _tag: "Done", index: 2, answer: Uint8Array.of(2) }
+    ].map(hashOfValue)
+    assert.strictEqual(new Set(all).size, all.length)
+    assert.strictEqual(
+      hashOfValue({ reason: "NoLeader", busy: undefined, _tag: "Refused" }),
+      all[0]
+    )
+  })
+
   it("depends on the node and the time of an event, even after more than an hour", () => {
     const begun = (atMicros: number, owner: number): string => {
       const recorder = new Recorder(undefined)
