@@ -10,9 +10,14 @@ import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import * as Timeouts from "../../src/node/Timeouts.js"
+import * as Serving from "../../src/redis/server/Serving.js"
 import { ClientNetwork } from "../../src/service/ClientNetwork.js"
+import { Endpoints } from "../../src/service/Endpoints.js"
+import { EventLoop } from "../../src/service/EventLoop.js"
+import { Listener } from "../../src/service/Socket.js"
 import { ClientHost } from "../../src/sim/clients/ClientHost.js"
 import { SimClientNetwork } from "../../src/sim/clients/SimClientNetwork.js"
+import * as OutcomeHash from "../../src/sim/cluster/OutcomeHash.js"
 import * as Chooser from "../../src/sim/engine/Chooser.js"
 import * as Dice from "../../src/sim/engine/Dice.js"
 import { NO_NODE } from "../../src/sim/engine/Timeline.js"
@@ -20,9 +25,15 @@ import { World } from "../../src/sim/engine/World.js"
 import { nodeId } from "../../src/sim/faults/Scenario.js"
 import { range } from "../../src/sim/faults/SwarmFamily.js"
 import { SimNetwork } from "../../src/sim/network/SimNetwork.js"
+import * as RedisClients from "../../src/sim/redis/RedisClients.js"
+import * as SimEventLoop from "../../src/sim/redis/SimEventLoop.js"
+import { SimListener } from "../../src/sim/redis/SimListener.js"
+import { SimSocket } from "../../src/sim/redis/SimSocket.js"
 import * as Scenarios from "../sim/Scenarios.js"
 import { Device } from "./Device.js"
 import type { Speed } from "./Device.js"
+
+type Services = Context.Context<LocalStore.LocalStore | Node>
 
 export interface Setup extends Partial<NodeProgram.Options> {
   readonly nodes?: number
@@ -35,6 +46,11 @@ export interface Setup extends Partial<NodeProgram.Options> {
 /** The first election and the rise of the feature level are over by then. */
 const START_SECONDS = 10
 const LIMIT_SECONDS = 180
+
+/** Hashing all bytes of each message would take most of the time. */
+const HASHED_BYTES = 256
+
+const REDIS_DELAY_MICROS = 100
 
 const EXACT_CLOCK = { skewMillis: 0, driftPartsPerMillion: 0 }
 
@@ -56,8 +72,12 @@ export class LoadCluster {
     })
     const scenario = Scenarios.scenario({ seed, nodes, ...network })
     this.#world = new World(scenario, Chooser.random(seed), undefined)
-    // Hashing all bytes for the trace would take most of the time.
-    this.#world.recorder.mixBytes = () => {}
+    const { recorder } = this.#world
+    const mixBytes = recorder.mixBytes.bind(recorder)
+    recorder.mixBytes = (bytes) => {
+      recorder.mix(bytes.length)
+      mixBytes(bytes.subarray(0, HASHED_BYTES))
+    }
     this.#network = new SimNetwork(this.#world, () => {})
     this.#dice = Dice.make(seed, "load")
     const started = range(nodes).map((number) => this.#startNode(number, options))
@@ -73,6 +93,10 @@ export class LoadCluster {
 
   get term(): number {
     return Math.max(...this.members.map(({ node }) => node.state().term))
+  }
+
+  get traceHash(): string {
+    return this.#world.recorder.hash
   }
 
   node(nth: number): Node["Type"] {
@@ -117,9 +141,28 @@ export class LoadCluster {
     this.#start((machine) => Effect.provideService(program, ClientNetwork, links.of(machine)))
   }
 
+  /** Connects to the Redis server of a member, which is started at its first use. */
+  connectRedis(nth: number, received: (text: string) => void): SimSocket["client"] {
+    const { listener, process } = this.members[nth]!
+    const socket = new SimSocket({
+      world: this.#world,
+      dice: undefined,
+      scheduler: process!.scheduler,
+      delayMicros: () => REDIS_DELAY_MICROS,
+      received: (text) => (this.#world.recorder.mixValue(text), received(text)),
+      closed: () => void (this.#failure ??= "a node has closed a Redis connection")
+    })
+    const port = listener()
+    socket.client.connect(() => port.accept(socket))
+    return socket.client
+  }
+
   /** Runs until all that is awaited has happened. */
   run(): void {
-    while (this.#unfinished > 0 && this.now < LIMIT_SECONDS) Scenarios.step(this.#world)
+    while (this.#unfinished > 0 && this.now < LIMIT_SECONDS) {
+      Scenarios.step(this.#world)
+      this.#world.recorder.mix(this.#world.nowMicros)
+    }
     for (const machine of this.#machines) machine.discard()
     if (this.#failure !== undefined) throw new Error(this.#failure)
     if (this.#unfinished > 0) throw new Error(`${this.#unfinished} calls have not ended`)
@@ -130,12 +173,27 @@ export class LoadCluster {
     const machine = new ClientHost(this.#machines.length, this.#world, EXACT_CLOCK, hooks)
     this.#machines.push(machine)
     machine.start()
-    const running = Effect.matchCause(Scope.extend(program(machine), machine.process!.scope), {
+    this.#runOn(machine, program(machine))
+    return machine
+  }
+
+  #runOn<E>(machine: ClientHost, program: Effect.Effect<unknown, E, Scope.Scope>): void {
+    const running = Effect.matchCause(Scope.extend(program, machine.process!.scope), {
       onFailure: (cause) => void (this.#failure ??= Cause.pretty(cause)),
       onSuccess: () => {}
     })
     this.#world.tasks.run(() => machine.run(running))
-    return machine
+  }
+
+  #startRedis(machine: ClientHost, services: Services): SimListener {
+    const listener = new SimListener()
+    const ports = services.pipe(
+      Context.add(Endpoints, RedisClients.ENDPOINTS),
+      Context.add(EventLoop, SimEventLoop.make(this.#world, machine as never, this.#dice)),
+      Context.add(Listener, listener)
+    )
+    this.#runOn(machine, Effect.provide(Serving.make(RedisClients.OPTIONS), ports))
+    return listener
   }
 
   /** The result has what `SimClientNetwork` needs of a `Host`. */
@@ -150,15 +208,21 @@ export class LoadCluster {
       Layer.provide(Layer.provide(WriteAheadLog.layer(folder), device.layer())),
       Layer.provideMerge(LocalStore.layer())
     )
-    let services: Context.Context<LocalStore.LocalStore | Node>
-    const { process } = this.#start(() =>
-      Effect.flatMap(Layer.build(layer), (built) => Context.get(services = built, Node).stopped)
+    let services: Services
+    let listener: SimListener | undefined
+    const machine = this.#start(() =>
+      Effect.flatMap(Layer.build(layer), (built) => {
+        const node = OutcomeHash.watch(this.#world.recorder, Context.get(built, Node))
+        services = Context.add(built, Node, node)
+        return node.stopped
+      })
     )
     return {
       id: nodeId(number),
       status: "Running",
       device,
-      process,
+      process: machine.process,
+      listener: (): SimListener => listener ??= this.#startRedis(machine, services),
       get node() {
         return Context.get(services, Node)
       },

@@ -34,6 +34,23 @@ describe("a cluster that can keep up", () => {
   })
 })
 
+describe("a Redis client that sends faster than the disks write", () => {
+  it.each(
+    [
+      "Redis, pipe of small values",
+      "Redis, pipe of 7 KB values",
+      "Redis, pipe of 1 MB values",
+      "Redis, six pipes, queue of 8 MB",
+      "Redis, loop that awaits nothing",
+      "Redis, pause 1.5 s, request timeout 1 s, import"
+    ] as const
+  )("waits, and no write fails: %s", (load) => expect(measure(load, SEED)["failed %"]).toBe(0))
+
+  it("gets refusals after its request timeout if it is an ordinary client", () => {
+    expect(measure("Redis, pause 1.5 s, request timeout 1 s", SEED)["failed %"]).toBeGreaterThan(0)
+  })
+})
+
 describe("an overloaded cluster", () => {
   it.each(["overload 2x, counter 10/s", "overload 5x, everysec"] as const)(
     "keeps its goodput, its leader and its light clients: %s",
