@@ -1,0 +1,26 @@
+/**
+ * The runs that unchanged.mjs compares, in a worker thread. Each commit has its own copy of this
+ * file, so its messages must stay as they are: first the names of the runs, then a hash for each
+ * name that it gets.
+ */
+import { parentPort, workerData } from "node:worker_threads"
+import * as Applications from "../../src/sim/Applications.js"
+import * as Swarm from "../../src/sim/faults/Swarm.js"
+import * as Simulation from "../../src/sim/Simulation.js"
+import * as Loads from "../loads/Loads.js"
+
+const runs = new Map<string, () => string>()
+for (let seed = 1; seed <= workerData.seeds; seed++) {
+  for (const [name, application] of Object.entries(Applications.byName)) {
+    runs.set(`seed ${seed} of ${name}`, () => {
+      const { traceHash, violation } = Simulation.run(Swarm.draw(seed, { application }))
+      return violation === undefined ? traceHash : `${traceHash}, violates ${violation.oracle}`
+    })
+  }
+}
+for (const name of Object.keys(Loads.LOADS) as Array<keyof typeof Loads.LOADS>) {
+  runs.set(`load ${name}`, () => Loads.run(name, 1).traceHash)
+}
+
+parentPort!.on("message", (name: string) => parentPort!.postMessage(runs.get(name)!()))
+parentPort!.postMessage([...runs.keys()])
