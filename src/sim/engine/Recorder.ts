@@ -86,7 +86,7 @@ export class Recorder {
 
   /** Adds plain data to the hash. The order of an object's fields does not matter. */
   mixValue(value: unknown): void {
-    if (value instanceof Uint8Array) return this.mixBytes(value)
+    if (ArrayBuffer.isView(value)) return this.mixBytes(value as Uint8Array)
     if (typeof value !== "object" || value === null) {
       return this.mixBytes(Latin1.encode(String(value)))
     }
