@@ -97,7 +97,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "X11",
     title: "A write that may still be applied is reported as refused",
     source: "analysis",
-    file: "node/requests/Writes.ts",
+    file: "node/requests/SessionWrites.ts",
     find: `    answer({ _tag: "UnknownOutcome" })`,
     replace: `    answer({ _tag: "Refused", reason: "NoLeader" })`
   },
@@ -105,29 +105,27 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "X12",
     title: "A write is reported done when it is sent",
     source: "analysis",
-    file: "node/requests/Writes.ts",
-    find: "      answer,\n      before,",
-    replace: `answer: void answer?.({ _tag: "Done", answer: new Uint8Array(0), index: 0 }), before,`
+    file: "node/requests/SessionWrites.ts",
+    find: "proposal, answer, before,",
+    replace:
+      "proposal, answer: void answer?.({ _tag: \"Done\", answer: new Uint8Array(0), index: 0 }), before,"
   },
   {
     id: "X13",
     title: "A write that is given up leaves a gap in its session",
     source: "analysis",
-    file: "node/requests/Writes.ts",
+    file: "node/requests/SessionWrites.ts",
     find: `    write.answer = undefined
     write.proposal`,
-    replace: `    this.#sent.take(sequence)
-    write.answer = undefined
-    write.proposal`
+    replace: "    this.#writes.take(sequence)\n    write.answer = undefined\n    write.proposal"
   },
   {
     id: "X14",
     title: "Applied writes are resent again and again",
     source: "analysis",
-    file: "node/requests/Writes.ts",
-    find: `    this.#cursor = Math.max(this.#cursor, this.#first)
-    this.#release`,
-    replace: "    this.#release"
+    file: "node/requests/SessionWrites.ts",
+    find: "    this.#cursor = Math.max(this.#cursor, this.#first)\n",
+    replace: ""
   },
   {
     id: "X17",
@@ -163,16 +161,16 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Writes wait forever on a node without a leader",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "boolean => this.#deadlineOf(write) <= now",
-    replace: "boolean => this.#deadlineOf(write) <= -now"
+    find: "boolean => this.#deadlineOf(write) <= this.#now",
+    replace: "boolean => this.#deadlineOf(write) <= -this.#now"
   },
   {
     id: "X23",
     title: "A node that shuts down does not answer its pending writes",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: `this.#refuse(this.#waiting.take(), "Stopping")
-    for (const write of this.#sent.values()) this.#abandon(write)`,
+    find:
+      "this.#refuse(this.#waiting.take(), \"Stopping\")\n    for (const { sequence } of this.session.values()) this.session.abandon(sequence)",
     replace: "this.#waiting.take()",
     test: {
       file: "node/requests/Writes.test.ts",
@@ -204,7 +202,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "X26",
     title: "A write that is given up is replaced under the wrong sequence number",
     source: "analysis",
-    file: "node/requests/Writes.ts",
+    file: "node/requests/SessionWrites.ts",
     find: "write.proposal = this.#encode(sequence, undefined)",
     replace: "write.proposal = this.#encode(sequence + 1, undefined)"
   },

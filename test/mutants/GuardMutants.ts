@@ -107,8 +107,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node keeps any number of writes",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "this.pending >= this.#limit || ",
-    replace: ""
+    find: "count < this.#limit && bytes",
+    replace: "bytes"
   },
   {
     id: "Z72",

@@ -67,7 +67,7 @@ const missedBefore: ReadonlyArray<Mutant> = [
     id: "Y10",
     title: "After a refusal, writes are resent from the one after the refused write",
     source: "analysis",
-    file: "node/requests/Writes.ts",
+    file: "node/requests/SessionWrites.ts",
     find: "Math.min(this.#cursor, sequence))",
     replace: "Math.min(this.#cursor, sequence + 1))"
   }

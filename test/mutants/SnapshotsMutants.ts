@@ -181,13 +181,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "S27",
     title: "Own writes that a snapshot covers get a made-up reply",
     source: "dgraph-io/dgraph#9626",
-    file: "node/requests/Writes.ts",
-    find: `      write.answer?.({ _tag: "UnknownOutcome" })
-    }
-    this.#cursor`,
-    replace: `      write.answer?.({ _tag: "Done", answer: Uint8Array.of(1), index: sequence })
-    }
-    this.#cursor`
+    file: "node/requests/SessionWrites.ts",
+    find: "write.answer?.({ _tag: \"UnknownOutcome\" })",
+    replace: "write.answer?.({ _tag: \"Done\", answer: Uint8Array.of(1), index: sequence })"
   },
   {
     id: "S29",

@@ -76,7 +76,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node numbers a whole burst, so that no renewal can pass it",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: " && !this.#isWindowFull()",
+    find: " && !window.isFull(session.size, session.bytes)",
     replace: "",
     test: {
       file: "node/requests/Writes.test.ts",
@@ -88,7 +88,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A renewal delays the deadlines of the writes that it has passed",
     source: "analysis",
     file: "node/requests/Writes.ts",
-    find: "!write.isOutOfTurn && ",
+    find: "!isOutOfTurn && ",
     replace: "",
     test: {
       file: "node/requests/Writes.test.ts",

@@ -2,11 +2,11 @@
  * Tracks the commands that this node has proposed as leader, until they are applied or refused, or
  * until the node loses its leadership.
  *
- * It also keeps duplicates out of the log. Nodes resend writes that make no progress (Writes.ts),
- * and appending every copy would slow down a slow cluster even more. So the leader computes the
- * session table (base/Session.ts) as it will be when the whole log is applied, and appends only
- * commands that this table accepts. The table is exact, because during a term only the leader's own
- * appends change its log.
+ * It also keeps duplicates out of the log. Nodes resend writes that make no progress
+ * (Forwarding.ts), and appending every copy would slow down a slow cluster even more. So the leader
+ * computes the session table (base/Session.ts) as it will be when the whole log is applied, and
+ * appends only commands that this table accepts. The table is exact, because during a term only the
+ * leader's own appends change its log.
  *
  * The leader's chores (LeaderChores.ts) have a session of their own, which lasts for one term. In
  * the session of the node's clients they could not precede a write that is sent again, because that
