@@ -38,8 +38,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "Z64",
     title: "A leader that is far behind proposes all writes",
     source: "analysis",
-    file: "node/Loop.ts",
-    find: "    if (this.#parts.applying.isOverwhelmed(this.#state)) return\n",
+    file: "node/LeaderBatch.ts",
+    find: "    if (applying.isOverwhelmed(state)) return true\n",
     replace: ""
   },
   {
@@ -138,7 +138,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "Z75",
     title: "A leader stops proposing after a batch that its log had already",
     source: "raftcache 96e9922a",
-    file: "node/Loop.ts",
+    file: "node/LeaderBatch.ts",
     find: "!hasOwn && writes.hasUnsent",
     replace: "false",
     test: {

@@ -265,7 +265,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "V37",
     title: "A stalled compaction hides that the other disks stall, too",
     source: "analysis",
-    file: "node/Loop.ts",
+    file: "node/LeaderBatch.ts",
     find: "({ last }) => last > 0",
     replace: "() => true",
     test: {
