@@ -32,7 +32,7 @@ export const isDone = ({ tag }: Call): boolean => tag === "Done"
 type Answer = (outcome: { readonly _tag: string; readonly index?: number }) => void
 export type Writer = (command: Uint8Array, answer: Answer) => void
 
-export const connection = (): Sender => new Sender({ isConnection: true })
+export const connection = (): Sender => new Sender("Redis")
 
 /** Without a sender, each write has a connection of its own. */
 export const writerAt =

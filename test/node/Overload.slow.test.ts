@@ -40,7 +40,7 @@ describe("a cluster", () => {
       const cluster = new SlowLinks(options)
       const [calls, light, began] = [[] as Array<Call>, [] as Array<Call>, cluster.now]
       for (let round = 0; round < 8; round++) {
-        light.push(call(cluster, cluster.followers[0], Uint8Array.of(1), new Sender()))
+        light.push(call(cluster, cluster.followers[0], Uint8Array.of(1), new Sender("Internal")))
         calls.push(...paced(cluster, 20 * factor, 2))
       }
       paced(cluster, 10, 5)
@@ -71,7 +71,7 @@ describe("a cluster", () => {
   it("slows bulk loads down, and serves other writes meanwhile", () => {
     const cluster = new SlowLinks(SLOW_DISKS)
     const bulk = cluster.hosts.flatMap((host) => {
-      const sender = new Sender({ isPatient: true })
+      const sender = new Sender("Internal", { isPatient: true })
       return Array.from({ length: 60 }, () => call(cluster, host, VALUE, sender))
     })
     const others = paced(cluster, 3, 15)

@@ -125,7 +125,7 @@ export class Waiters {
   readonly #all = new Set<Waiter>()
   readonly #lines = new WaitQueues<Waiter>()
   /** In overload, a few pops at a time pass the writes of busy connections. */
-  readonly #sender = new Sender()
+  readonly #sender = new Sender("Internal")
   #keyCount = 0
   #arrivals = 0
   /** The waiters up to this arrival have seen all that was acknowledged before they arrived. */

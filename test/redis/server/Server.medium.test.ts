@@ -62,7 +62,7 @@ describe("a client of the Redis server", () => {
         node.held = true
         client.send(request("SET", "a", "1"))
         const [call] = yield* called(node, 1)
-        expect(node.senders[0]).toMatchObject({ isConnection: true, hasEnded: false })
+        expect(node.senders[0]).toMatchObject({ kind: "Redis", hasEnded: false })
         client.socket[leave]()
         for (const round of [1, 2, 3]) yield* ping(other, round)
         const { hasLeft } = node.senders[0]!

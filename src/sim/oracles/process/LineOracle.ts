@@ -42,7 +42,7 @@ export class LineOracle implements StepOracle {
   watch(node: Node["Type"]): Node["Type"] {
     const write: typeof node.write = (command, answer, before, sender) => {
       if (sender !== undefined) this.#senders.add(sender)
-      if (sender?.isConnection !== true || this.#trials?.isVerdict(command) === true) {
+      if (sender?.isRedisConnection !== true || this.#trials?.isVerdict(command) === true) {
         return node.write(command, answer, before, sender)
       }
       const orphans = [...this.#open].filter((each) => each.sender.hasEnded)

@@ -16,7 +16,7 @@ it.each([
     { write, status: () => ({}) } as never
   )
   for (const each of [state, {}]) {
-    const sender = Object.assign(new Sender({ isConnection: true }), each)
+    const sender = Object.assign(new Sender("Redis"), each)
     node.write(Uint8Array.of(1), () => {}, undefined, sender)
   }
   answers[1]!({ _tag: "Done" })
