@@ -9,8 +9,16 @@ import { effectOf, listOf, missingOf, withDeclarations } from "./Declarations.js
 
 const VERSIONS = [3, 4] as const
 
-/** Members of what the internal `guardOf` takes. No export gives a program a value of that type. */
-const GONE = ["raftcache Lease guardOf (1) outages", "raftcache Lease guardOf (1) pace"]
+/**
+ * Members of what the internal functions `guardOf` and `watchWrites` take. No export gives a
+ * program a value of these types.
+ */
+const INTERNAL = [
+  "raftcache Lease guardOf (1) outages",
+  "raftcache Lease guardOf (1) pace",
+  "raftcache Lease guardOf (1) local node write (3) ",
+  "raftcache RaftCache validate () <1> watchWrites (0) "
+]
 
 const fileOf = (commit: string): string => join(import.meta.dirname, commit, "declarations.txt")
 
@@ -32,8 +40,9 @@ describe("the built declarations", () => {
   it.each(VERSIONS)("have every export and member of the releases, beside Effect %d", (effect) => {
     const lines = releases.flatMap((commit) => linesOf(commit, effect))
     assert.isNotEmpty(lines)
-    const gone = GONE.filter((path) => effectOf(path) === effect)
-    assert.deepStrictEqual(withDeclarations(effect, (built) => missingOf(lines, built)), gone)
+    const missing = withDeclarations(effect, (built) => missingOf(lines, built))
+    const isPublic = (path: string) => !INTERNAL.some((prefix) => path.startsWith(prefix))
+    assert.deepStrictEqual(missing.filter(isPublic), [])
   })
 
   it("are found to lack an export, a member, an option or a value that is renamed", () => {

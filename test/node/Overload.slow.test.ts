@@ -71,7 +71,7 @@ describe("a cluster", () => {
   it("slows bulk loads down, and serves other writes meanwhile", () => {
     const cluster = new SlowLinks(SLOW_DISKS)
     const bulk = cluster.hosts.flatMap((host) => {
-      const sender = new Sender("Internal", { isPatient: true })
+      const sender = new Sender("Internal", { isBulk: true })
       return Array.from({ length: 60 }, () => call(cluster, host, VALUE, sender))
     })
     const others = paced(cluster, 3, 15)

@@ -15,7 +15,7 @@ export const watch = (world: World, node: Node["Type"]): Node["Type"] => {
       const isOverloaded = outcome._tag === "Refused" && outcome.reason === "Overloaded"
       if (isOverloaded && waited > EARLY.least && waited < EARLY.most) {
         marks.hit("write refused before its deadline")
-      } else if (outcome._tag === "Done" && sender?.isPatient === true && waited > 1) {
+      } else if (outcome._tag === "Done" && sender?.isBulk === true && waited > 1) {
         marks.hit("bulk load outlasted the timeout")
       }
       answer(outcome)

@@ -26,8 +26,8 @@ import { BacklogOracle } from "../oracles/process/BacklogOracle.js"
 import { CatchUpOracle } from "../oracles/process/CatchUpOracle.js"
 import { CompactionOracle } from "../oracles/process/CompactionOracle.js"
 import * as ExtensionOracle from "../oracles/process/ExtensionOracle.js"
-import { LineOracle } from "../oracles/process/LineOracle.js"
 import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
+import { PendingWritesOracle } from "../oracles/process/PendingWritesOracle.js"
 import { QueueOracle } from "../oracles/process/QueueOracle.js"
 import { RetryOracle } from "../oracles/process/RetryOracle.js"
 import * as StepOracle from "../oracles/process/StepOracle.js"
@@ -87,7 +87,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const backlog = new BacklogOracle(world, replica.machine.trials)
   const retries = new RetryOracle(world, backlog, replica.machine.trials)
   const queues = new QueueOracle(world, replica.machine)
-  const line = new LineOracle(world, replica.machine)
+  const pendingWrites = new PendingWritesOracle(world, replica.machine)
   const ports = Layer.effect(Network, Effect.map(Network, (each) => notices.watch(each))).pipe(
     Layer.provide(network.layer(number)),
     Layer.provideMerge(Layer.provide(watched, storage))
@@ -107,7 +107,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     compaction,
     backlog,
     queues,
-    line
+    pendingWrites
   ]
   const { bounds, heartbeatMillis, limits, requestTimeoutMillis } = scenario
   const node = NodeProgram.make({
@@ -121,7 +121,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     bounds,
     rest,
     reportApplied: options.reportApplied,
-    watchWrites: (writes) => void (line.writes = retries.writes = writes),
+    watchWrites: (writes) => void (pendingWrites.writes = retries.writes = writes),
     scrubMillis: scenario.audit?.scrubMillis,
     step: oracles.watchSteps(number, StepOracle.watch(stepOracles, Assertions.step))
   })
@@ -131,7 +131,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   })
   const started = Effect.map(
     Effect.zipRight(setClock, node),
-    (each) => line.watch(queues.watch(OutcomeHash.watch(world.recorder, each)))
+    (each) => pendingWrites.watch(queues.watch(OutcomeHash.watch(world.recorder, each)))
   )
   return Layer.scoped(Node, Effect.map(started, (each) => AdmissionMarks.watch(world, each))).pipe(
     Layer.provide(Layer.merge(ports, machine))

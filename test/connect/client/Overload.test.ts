@@ -120,7 +120,7 @@ describe("a client", () => {
   })
 
   it("with a long timeout holds its writes back from a slow node, and names the reason", () => {
-    const stage = new Stage(undefined, 1, { patientMillis: TIMEOUT_MILLIS }).increment().run()
+    const stage = new Stage(undefined, 1, { longTimeoutMillis: TIMEOUT_MILLIS }).increment().run()
     stage.script = slow
     const outcomes: Array<unknown> = []
     const command = Command.encodeCall(Command.words("DEL", "n"))

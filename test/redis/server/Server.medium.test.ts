@@ -78,7 +78,7 @@ describe("a client of the Redis server", () => {
       node.held = true
       client.send(request("SET", "a", "v".repeat(2_500_000)).repeat(2))
       for (const call of yield* called(node, 2)) call.answer()
-      expect(node.senders[0]!.isPatient).toBe(true)
+      expect(node.senders[0]!.isBulk).toBe(true)
     }))
 
   it.scopedLive("receives the same replies if its bytes arrive one by one", () =>

@@ -23,7 +23,7 @@ const ORPHANS = { ticks: toTicks(2_000), manyWrites: 1_024 }
 const bytesOf = (all: ReadonlyArray<{ readonly bytes: number }>): number =>
   all.reduce((sum, { bytes }) => sum + bytes, 0)
 
-export class LineOracle implements StepOracle {
+export class PendingWritesOracle implements StepOracle {
   writes: Pick<Writes, "inspect"> | undefined
   readonly #world: World
   readonly #trials: Machine["trials"]
@@ -60,7 +60,7 @@ export class LineOracle implements StepOracle {
 
   #applied(node: Node["Type"], { isPassed, sender }: Open, orphans: ReadonlyArray<Open>): void {
     for (const orphan of orphans) orphan.isPassed = true
-    if (!isPassed || sender.isPatient) return
+    if (!isPassed || sender.isBulk) return
     const what = "applies a write of a closed connection after a write that came later"
     this.#world.violate("pipeline-order", `${node.status().id} ${what}`)
   }
@@ -102,9 +102,9 @@ export class LineOracle implements StepOracle {
     for (const { sender } of all) if (sender !== undefined) this.#senders.add(sender)
     for (const sender of this.#senders) {
       const own = all.filter((write) => write.sender === sender)
-      const inLine = unsent.filter((write) => write.sender === sender && !write.priority)
+      const heldBack = unsent.filter((write) => write.sender === sender && !write.priority)
       expect("writes of a sender", sender.pending, own.length)
-      expect("writes of a sender in line", sender.inLine, inLine.length)
+      expect("held-back writes of a sender", sender.heldBack, heldBack.length)
       if (own.length === 0) this.#senders.delete(sender)
     }
   }

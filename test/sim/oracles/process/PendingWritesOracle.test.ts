@@ -1,18 +1,18 @@
 import { expect, it } from "vitest"
 import { Sender } from "../../../../src/node/requests/Sender.js"
-import { LineOracle } from "../../../../src/sim/oracles/process/LineOracle.js"
+import { PendingWritesOracle } from "../../../../src/sim/oracles/process/PendingWritesOracle.js"
 
 it.each([
   ["a closed connection", { hasEnded: true }, "Done", ["pipeline-order"]],
   ["a closed connection that is then refused", { hasEnded: true }, "Refused", []],
   ["an open connection", {}, "Done", []],
-  ["a bulk load", { hasEnded: true, isPatient: true }, "Done", []]
+  ["a bulk load", { hasEnded: true, isBulk: true }, "Done", []]
 ])("the oracle judges a write that passes that of %s", (_, state, _tag, expected) => {
   const violated: Array<string> = []
   const answers: Array<(outcome: object) => void> = []
   const world = { violate: (name: string) => violated.push(name) }
   const write = (_: unknown, answer: typeof answers[0]) => answers.push(answer)
-  const node = new LineOracle(world as never, {} as never).watch(
+  const node = new PendingWritesOracle(world as never, {} as never).watch(
     { write, status: () => ({}) } as never
   )
   for (const each of [state, {}]) {
