@@ -3,8 +3,18 @@
  * clients (kv/commands/PublishCommands.ts), so the subscribers of all nodes receive them in one
  * order. A subscriber receives each message at most once.
  */
-import { Deferred, Effect, Exit, Mailbox, Option, Schema, Stream } from "effect"
-import type { ParseResult, Scope } from "effect"
+import {
+  Deferred,
+  Effect,
+  ExecutionStrategy,
+  Exit,
+  Mailbox,
+  Option,
+  Schema,
+  Scope,
+  Stream
+} from "effect"
+import type { ParseResult } from "effect"
 import type { Rejected, Subscriber } from "../access/Access.js"
 import type * as Interfaces from "../api/Interfaces.js"
 import * as Command from "../contract/Command.js"
@@ -58,6 +68,14 @@ const listen = (
     if (rejected !== undefined) return yield* Effect.die(CacheError.ofFailure(rejected))
   }).pipe(AsyncContext.keep)
 
+/** If `self` fails or is interrupted, releases its resources at once: the scope may stay open. */
+const releasedOnError = <A, E, R>(self: Effect.Effect<A, E, R>) =>
+  Effect.acquireUseRelease(
+    Effect.scopeWith((scope) => Scope.fork(scope, ExecutionStrategy.sequential)),
+    (scope) => Scope.extend(self, scope),
+    (scope, exit) => Exit.isSuccess(exit) ? Effect.void : Scope.close(scope, exit)
+  )
+
 const subscribe = (name: string): Channel<string>["subscribe"] =>
   Effect.gen(function*() {
     const wanted = yield* Effect.orDie(Arguments.channel(name))
@@ -95,7 +113,7 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
       length -= text.length
       return text
     })
-  })
+  }).pipe(releasedOnError)
 
 const texts = (name: string): Channel<string> => ({
   publish: (message) =>

@@ -47,7 +47,9 @@ const subscribe =
         )
       // `subscribe` dies if the name is invalid, or if the user may not use the channel.
       const listening = yield* Effect.forkScoped(run(Effect.catchDefect(listen, Effect.fail)))
-      yield* Effect.raceFirst(Deferred.await(begun), Fiber.join(listening))
+      yield* Effect.raceFirst(Deferred.await(begun), Fiber.join(listening)).pipe(
+        Effect.onInterrupt(() => Fiber.interrupt(listening))
+      )
       return Fiber.join(listening)
     })
 
