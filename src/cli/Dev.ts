@@ -2,9 +2,10 @@
  * `raftcache dev`: runs a whole cluster in one process, to try it out. On a terminal, the user can
  * kill, restart and disconnect nodes by pressing keys (DevKeys.ts).
  */
-import { Clock, Duration, Effect, Option, Schedule } from "effect"
+import { Duration, Effect, Option, Schedule } from "effect"
 import * as Version from "../live/Version.js"
 import * as Members from "../service/Members.js"
+import { monotonicNow } from "../service/MonotonicTime.js"
 import * as CommandFlags from "./CommandFlags.js"
 import * as DevCluster from "./DevCluster.js"
 import * as DevKeys from "./DevKeys.js"
@@ -38,7 +39,7 @@ const announce = (cluster: DevCluster.DevCluster, first: string) =>
     let since = 0
     while (true) {
       yield* Effect.sleep(LEADER_POLL)
-      const now = yield* Clock.currentTimeMillis
+      const now = yield* monotonicNow
       const found = yield* leader(cluster)
       const line = Option.match(found, {
         onNone: () => "no leader",
@@ -71,7 +72,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     if (memory) yield* Flags.warnOfUnused(given, ["data"], "--memory uses no folder")
     else yield* warnOfOtherSize(data, nodes)
     yield* Effect.gen(function*() {
-      const startedAt = yield* Clock.currentTimeMillis
+      const startedAt = yield* monotonicNow
       const cluster = yield* DevCluster.make({
         nodes,
         data: memory ? undefined : data,
@@ -84,7 +85,7 @@ export const run = (argv: ReadonlyArray<string>) =>
         discard: true
       })
       const { id, term } = yield* awaitLeader(cluster)
-      const took = (yield* Clock.currentTimeMillis) - startedAt
+      const took = (yield* monotonicNow) - startedAt
       yield* print(banner(cluster, memory ? "in memory" : data, took, id, term))
       yield* Effect.forkScoped(announce(cluster, `leader ${id} (term ${term})`))
       if (process.stdin.isTTY) return yield* DevKeys.run(cluster)

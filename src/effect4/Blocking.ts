@@ -2,7 +2,7 @@
  * Lets blocking commands wait, which `command` does not. It polls with a read, and repeats the
  * command only when there is something to take, so that waiting adds nothing to the log.
  */
-import { Clock, Effect } from "effect-4"
+import { Effect, Fiber } from "effect-4"
 import * as BlockOption from "../api/BlockOption.js"
 import * as Direct from "../api/Direct.js"
 import type { Reply } from "../promise/index.js"
@@ -87,15 +87,16 @@ export const send = (words: Words, closed: Request<never>): Request<Reply> =>
   Effect.gen(function*() {
     const blocking = yield* parse(words)
     if (blocking === undefined) return yield* Splitting.send(words)
-    const endMillis = (yield* Clock.currentTimeMillis) + (blocking.timeoutMillis || Infinity)
+    // A timer follows fake timers, unlike the monotonic clock, and does not depend on the date.
+    const timeout = blocking.timeoutMillis ? Effect.sleep(blocking.timeoutMillis) : Effect.never
+    const timer = yield* Effect.forkScoped(timeout, { startImmediately: true })
     while (true) {
       const probe = yield* blocking.probe
       const reply = yield* command(blocking.words, POLLING)
       if (reply !== null) return reply
       do {
-        const leftMillis = endMillis - (yield* Clock.currentTimeMillis)
-        if (leftMillis <= 0) return null
-        yield* Effect.raceFirst(closed, Effect.sleep(Math.min(POLL_MILLIS, leftMillis)))
+        if (timer.pollUnsafe() !== undefined) return null
+        yield* Effect.raceFirst(closed, Effect.timeoutOption(Fiber.await(timer), POLL_MILLIS))
       } while (!(yield* command(probe)))
     }
-  })
+  }).pipe(Effect.scoped)

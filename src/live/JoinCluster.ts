@@ -8,6 +8,7 @@ import { Effect, Either, Schedule } from "effect"
 import * as JoinCommand from "../node/JoinCommand.js"
 import type { Member } from "../service/Members.js"
 import * as Members from "../service/Members.js"
+import { spacedUpTo } from "../service/MonotonicTime.js"
 import type { Recovered } from "../service/Storage.js"
 import * as ErrorReason from "../wire/ErrorReason.js"
 import type * as RespValue from "../wire/RespValue.js"
@@ -126,10 +127,9 @@ const ask = (
       logged = error.message
       return Effect.logInfo(`cannot join the cluster yet, trying again: ${error.message}`)
     })
-  const spaced = Schedule.spaced(RETRY_MILLIS)
   return askEach(join, argv).pipe(
     Effect.tapError(logOnce),
-    Effect.retry({ while: isUnanswered, schedule: Schedule.upTo(spaced, ANSWER_WAIT_MILLIS) }),
-    Effect.retry({ while: isTemporary, schedule: spaced })
+    Effect.retry({ while: isUnanswered, schedule: spacedUpTo(RETRY_MILLIS, ANSWER_WAIT_MILLIS) }),
+    Effect.retry({ while: isTemporary, schedule: Schedule.spaced(RETRY_MILLIS) })
   )
 }

@@ -4,7 +4,8 @@
  * repeats. A small record is kept for each pair of reason and peer, and never removed. So there
  * must be a limited number of different reasons and peers.
  */
-import { Clock, Effect } from "effect"
+import { Effect } from "effect"
+import { monotonicNow } from "../service/MonotonicTime.js"
 
 export const INTERVAL_MILLIS = 60_000
 
@@ -36,7 +37,7 @@ export type Warnings = (warning: Warning) => Effect.Effect<void>
 export const make = (intervalMillis: number = INTERVAL_MILLIS): Warnings => {
   const logged = new Map<string, { nextMillis: number; suppressed: number }>()
   return ({ message, peer, reason }) =>
-    Effect.flatMap(Clock.currentTimeMillis, (now) => {
+    Effect.flatMap(monotonicNow, (now) => {
       const key = `${reason} ${peer}`
       const previous = logged.get(key)
       if (previous !== undefined && now < previous.nextMillis) {

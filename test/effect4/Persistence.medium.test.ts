@@ -3,7 +3,7 @@ import { Clock, Effect, Fiber, Layer, Option, Queue } from "effect-4"
 import type { Scope } from "effect-4"
 import { KeyValueStore } from "effect-4/persistence/KeyValueStore"
 import { Redis, script } from "effect-4/persistence/Redis"
-import { describe, expect, it } from "vitest"
+import { describe, expect, it, vi } from "vitest"
 import { layerKeyValueStore, layerRedis, RaftCache } from "../../src/effect4/index.js"
 import { serve } from "../entrances/Connected.js"
 
@@ -86,6 +86,17 @@ describe("Redis", () => {
       expect(yield* Effect.all([send("BLPOP k 0.001"), send("XREAD BLOCK 1 STREAMS k $")]))
         .toEqual([null, null])
     }))
+
+  it.for([-1, 1])(
+    "a blocking command keeps its timeout while the date jumps by %i h",
+    (hours) =>
+      run(function*() {
+        let millis = Date.now()
+        using _ = vi.spyOn(Date, "now").mockImplementation(() => millis += hours * 3_600_000)
+        const patient = yield* Effect.forkChild(send("BLPOP k 1800"), { startImmediately: true })
+        expect([yield* send("BLPOP k 0.02"), patient.pollUnsafe()]).toEqual([null, undefined])
+      })
+  )
 
   it("reserves any number of connections, and fails their commands when it is closed", () =>
     run(function*() {

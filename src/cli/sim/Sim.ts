@@ -2,8 +2,9 @@
  * `raftcache sim`: runs simulated clusters, one run per seed, to find runs that violate an
  * invariant. A failed seed is reported with the command that repeats it.
  */
-import { Clock, Effect, Either, Exit } from "effect"
+import { Effect, Either, Exit } from "effect"
 import * as ShellCommand from "../../live/ShellCommand.js"
+import { monotonicNow } from "../../service/MonotonicTime.js"
 import { UsageError } from "../Flags.js"
 import type { Replay } from "./SimEngine.js"
 import * as SimFindings from "./SimFindings.js"
@@ -43,12 +44,12 @@ export const run = (
       settings: { application, nodes, twice },
       tally: SimTally.make()
     }
-    const startedAt = yield* Clock.currentTimeMillis
+    const startedAt = yield* monotonicNow
     const replay = job._tag === "Replay" ? yield* load(environment, job.file) : undefined
     const search = yield* Effect.exit(Effect.interruptible(
       job._tag === "Soak" ? soak(session, job) : runOne(session, seedOf(job, replay), replay)
     ))
-    const wallMillis = (yield* Clock.currentTimeMillis) - startedAt
+    const wallMillis = (yield* monotonicNow) - startedAt
     const findings = Exit.isSuccess(search)
       ? yield* Effect.exit(Effect.interruptible(reportRun(session, replay)))
       : search
@@ -83,8 +84,8 @@ const soak = (session: Session, job: Job<"Soak">): Effect.Effect<void> =>
   Effect.gen(function*() {
     const { environment, options: { workers }, settings, tally } = session
     const { first, forMillis = Infinity, last } = job
-    const startedAt = yield* Clock.currentTimeMillis
-    const elapsed = Effect.map(Clock.currentTimeMillis, (now) => now - startedAt)
+    const startedAt = yield* monotonicNow
+    const elapsed = Effect.map(monotonicNow, (now) => now - startedAt)
     let upcoming = first
     const next = Effect.map(
       elapsed,
