@@ -11,6 +11,7 @@ import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as congestion } from "./CongestionMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
+import { mutants as dates } from "./DateMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
 import { mutants as failovers } from "./FailoverMutants.js"
 import { mutants as featureLevels } from "./FeatureLevelMutants.js"
@@ -18,6 +19,7 @@ import { mutants as fleet } from "./FleetMutants.js"
 import { mutants as guards } from "./GuardMutants.js"
 import { mutants as holders } from "./HolderMutants.js"
 import { mutants as leases } from "./LeaseMutants.js"
+import { mutants as leftovers } from "./LeftoverMutants.js"
 import { mutants as loading } from "./LoadingMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
 import { mutants as model } from "./ModelMutants.js"
@@ -63,6 +65,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...clients,
   ...fleet,
   ...calls,
+  ...dates,
+  ...leftovers,
   ...model,
   ...loading,
   ...slowWrites,
