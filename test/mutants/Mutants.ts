@@ -10,6 +10,7 @@ import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as congestion } from "./CongestionMutants.js"
+import { mutants as counters } from "./CounterMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as dates } from "./DateMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
@@ -93,6 +94,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...admission,
   ...catchUp,
   ...congestion,
+  ...counters,
   ...waste,
   ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

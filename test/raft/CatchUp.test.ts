@@ -62,6 +62,19 @@ describe("the window of a follower", () => {
 
   it("is fixed by default", () => equal(burst(write(leading(small), 30)), 2))
 
+  it("is empty again when the follower has got a snapshot in place of its appends", () => {
+    const behind = write(leading({ ...small, trailingEntries: 0 }), 5)
+    const snapshot = { ...behind.snapshots.latest, id: id(1, behind.applied), sizeBytes: 1 }
+    const sending = after(
+      behind,
+      { _tag: "WantSnapshot", ref: 99 },
+      { _tag: "SnapshotTaken", snapshot },
+      receive("n3", accepted(1, behind.progress["n3"]!.inflight[0]!.last))
+    )
+    equal(sending.progress["n3"]!.mode, "Snapshot")
+    equal(burst(after(sending, receive("n3", accepted(1, behind.applied))), "n3"), 2)
+  })
+
   it("grows to a third of what this follower has acknowledged in an election timeout", () => {
     equal([0, 6, 15].map((count) => burst(write(leading(growing), count))), [2, 2, 5])
     equal(burst(write(leading(growing), 15), "n3"), 2)

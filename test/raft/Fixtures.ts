@@ -18,6 +18,7 @@ import * as Raft from "../../src/raft/Raft.js"
 import type { Config, Limits, State } from "../../src/raft/State.js"
 import * as States from "../../src/raft/State.js"
 import * as DeepFreeze from "./DeepFreeze.js"
+import { checkCounters } from "./Invariants.js"
 
 export const TIMEOUT_TICKS = 15
 
@@ -258,7 +259,10 @@ export const run = (
   ...events: ReadonlyArray<Event>
 ): readonly [State, ReadonlyArray<Action>] => {
   let current: readonly [State, ReadonlyArray<Action>] = [state, []]
-  for (const event of events) current = DeepFreeze.step(current[0], event)
+  for (const event of events) {
+    current = DeepFreeze.step(current[0], event)
+    checkCounters(current[0])
+  }
   return current
 }
 

@@ -9,6 +9,7 @@ import * as Log from "../../src/raft/Log.js"
 import * as Raft from "../../src/raft/Raft.js"
 import type { State } from "../../src/raft/State.js"
 import * as Validity from "../../src/raft/Validity.js"
+import * as CounterOracle from "../../src/sim/oracles/process/CounterOracle.js"
 import { areEqual, defined, insist } from "./Insist.js"
 
 const isAscending = (values: ReadonlyArray<number>): boolean =>
@@ -39,7 +40,6 @@ const checkNothingRegresses = (before: State, after: State): void => {
 }
 
 const checkWrites = ({ deferred, log, persistedSeq, seq, stable, writes }: State): void => {
-  insist(writes.length === seq - persistedSeq, "every write not yet durable is known")
   insist(writes.every((write, i) => write.seq === persistedSeq + 1 + i), "writes are in order")
   const covered = writes.reduce((last, write) => Math.max(last, write.last), stable)
   insist(covered === log.last, "some write makes every entry durable")
@@ -58,20 +58,19 @@ const checkConfiguration = ({ configuration, log, snapshots: { latest } }: State
 }
 
 const checkLeader = (state: State): void => {
-  const { commit, config, log, progress, term, termStart, uncommittedBytes } = state
+  const { config, log, progress, term, termStart } = state
   for (const peer of Configurations.members(state.configuration)) {
     if (peer !== config.id) insist(Object.hasOwn(progress, peer), `no progress of ${peer}`)
   }
   insist(state.leader === config.id, "a leader knows who leads")
   const isGone = termStart < log.base.index
   insist(isGone || Log.termAt(log, termStart) === term, "a term starts with its no-op")
-  insist(uncommittedBytes === Log.rangeBytes(log, commit + 1, log.last), "no byte leaks")
   for (const peer of Object.keys(state.parting)) {
     insist(Object.hasOwn(progress, peer), `no progress of ${peer}, which parts`)
     insist(!Configurations.isMember(state.configuration, peer), `${peer} parts`)
   }
   for (const known of Object.values(progress)) {
-    const { inflight, inflightBytes, match, mode, next, stream } = known
+    const { inflight, match, mode, next, stream } = known
     insist((mode === "Snapshot") === (stream !== undefined), "a stream has its mode", known)
     if (stream !== undefined) {
       const bytes = [0, stream.acknowledged, stream.next, stream.snapshot.sizeBytes]
@@ -80,8 +79,6 @@ const checkLeader = (state: State): void => {
     insist(match < next, "match < next", known)
     insist(next <= log.last + 1, "next <= last + 1", known)
     insist(inflight.length <= config.limits.inflightAppends, "the window is bounded", known)
-    const bytes = inflight.reduce((sum, append) => sum + append.bytes, 0)
-    insist(bytes === inflightBytes, "the window is counted", known)
     insist(isAscending([match, ...inflight.map(({ last }) => last), next]), "in flight", known)
     insist(mode === "Replicate" || inflight.length === 0, "a probe travels alone", known)
   }
@@ -89,8 +86,8 @@ const checkLeader = (state: State): void => {
 
 const checkNoLeader = (state: State): void => {
   const { config, forwardedReads, leader, role } = state
-  const { progress, proposals, reads, rounds, uncommittedBytes } = state
-  const hasNothing = Object.keys(progress).length === 0 && uncommittedBytes === 0 &&
+  const { progress, proposals, reads, rounds } = state
+  const hasNothing = Object.keys(progress).length === 0 &&
     proposals.length === 0 && reads.length === 0 && rounds.length === 0 &&
     state.change === undefined && state.catchingUp === undefined &&
     Object.keys(state.parting).length === 0
@@ -119,6 +116,11 @@ const checkActions = (before: State, after: State, actions: ReadonlyArray<Action
   })
 }
 
+export const checkCounters = (state: State): void => {
+  const wrong = CounterOracle.wrongIn(state)
+  insist(wrong === undefined, `a counter is wrong: ${wrong}`)
+}
+
 export const check = (before: State, after: State, actions: ReadonlyArray<Action>): void => {
   const breach = Assertions.breachOf(before, after, actions)
   insist(breach === undefined, `a node would stop: ${breach}`)
@@ -126,6 +128,7 @@ export const check = (before: State, after: State, actions: ReadonlyArray<Action
   checkLog(before, after)
   checkNothingRegresses(before, after)
   checkWrites(after)
+  checkCounters(after)
   checkConfiguration(after)
   if (after.role === "Leader") checkLeader(after)
   else checkNoLeader(after)

@@ -25,6 +25,7 @@ import { AbdicationOracle } from "../oracles/process/AbdicationOracle.js"
 import { BacklogOracle } from "../oracles/process/BacklogOracle.js"
 import { CatchUpOracle } from "../oracles/process/CatchUpOracle.js"
 import { CompactionOracle } from "../oracles/process/CompactionOracle.js"
+import * as CounterOracle from "../oracles/process/CounterOracle.js"
 import * as ExtensionOracle from "../oracles/process/ExtensionOracle.js"
 import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
 import { PendingWritesOracle } from "../oracles/process/PendingWritesOracle.js"
@@ -99,6 +100,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const stepOracles = [
     new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0),
     TailOracle.make(world),
+    CounterOracle.make(world),
     retries,
     new AbdicationOracle(world),
     ExtensionOracle.make(world),

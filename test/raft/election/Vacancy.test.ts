@@ -98,7 +98,10 @@ describe("a follower whose leader refuses a connection", () => {
 
   it("does not campaign if it is no voter, or its disk hangs", () => {
     equal(asked(unbound({ voters: ["n2", "n3"] }), refused("n2")), [])
-    equal(asked({ ...unbound(), writes: [{ seq: 1, last: 0, since: 0 }] }, refused("n2")), [])
+    equal(
+      asked({ ...unbound(), seq: 1, writes: [{ seq: 1, last: 0, since: 0 }] }, refused("n2")),
+      []
+    )
   })
 
   it("begins an ordinary pre-vote no later than after a closed connection", () => {
