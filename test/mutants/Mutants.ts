@@ -30,6 +30,7 @@ import { mutants as quorums } from "./QuorumMutants.js"
 import { mutants as readLeases } from "./ReadLeaseMutants.js"
 import { mutants as reads } from "./ReadsMutants.js"
 import { mutants as redis } from "./RedisMutants.js"
+import { mutants as refusals } from "./RefusalMutants.js"
 import { mutants as regressions } from "./RegressionMutants.js"
 import { mutants as rejoining } from "./RejoiningMutants.js"
 import { mutants as replication } from "./ReplicationMutants.js"
@@ -95,6 +96,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...catchUp,
   ...congestion,
   ...counters,
+  ...refusals,
   ...waste,
   ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

@@ -157,6 +157,7 @@ export const make = (
       /** While it is closed, no node can read a snapshot. */
       readGate,
       ids,
+      services: (id: string) => running.get(id)!.services,
       start,
       stop,
       status: (id: string) => node(id).status(),
