@@ -160,11 +160,14 @@ const start = (leaderlessTimeout: number) =>
 
 type Stage = Effect.Effect.Success<ReturnType<typeof start>>
 
+/** By default, every request that is not executed is refused. */
+type Row = [keyof Stage["faults"], keyof Stage["endings"], executed: Array<string>, refused?: []]
+
 /** After a graceful close, a request without a reply has not been executed either. */
 const deniesEffect = (reply: string): boolean => /^$|^-(?!UNKNOWN)|^\*-1/.test(reply)
 
 describe.concurrent("a request that is pending", () => {
-  it.scoped.each<[keyof Stage["faults"], keyof Stage["endings"], ReadonlyArray<string>]>(
+  it.scoped.each<Row>(
     [
       ["hears no other node", "sends its clients away", ALL],
       ["hears no other node", "closes its server", ALL],
@@ -172,13 +175,19 @@ describe.concurrent("a request that is pending", () => {
       ["has a disk that begins to hang", "sends its clients away", ALL],
       ["has a disk that begins to hang", "closes its server", ALL],
       ["has no leader", "sends its clients away", []],
-      ["has no leader", "closes its server", []],
+      // All still wait in the node, so their outcome is unknown. The node later drops some of them.
+      [
+        "has no leader",
+        "closes its server",
+        ["pop", "move", "group", "membership", "transfer"],
+        []
+      ],
       ["has no leader", "stops", []],
       ["has a disk that has hung for long", "sends its clients away", ["membership", "transfer"]]
     ]
   )(
     "is refused only without an effect, if its node %s and %s",
-    ([fault, ending, executed]) =>
+    ([fault, ending, executed, refused]) =>
       Effect.gen(function*() {
         // The shortest delay is 1.5 s. Each ending must come before the others, and before a timeout.
         const leaderlessTimeout = ending === "sends its clients away" ? 1 : 0
@@ -206,7 +215,7 @@ describe.concurrent("a request that is pending", () => {
         const denied = calls.filter(({ client }) => deniesEffect(client.received))
         expect(ALL.filter((kind) => after[kind] !== before[kind])).toEqual(executed)
         expect(denied.map(({ kind }) => kind)).toEqual(
-          ALL.filter((kind) => !executed.includes(kind))
+          refused ?? ALL.filter((kind) => !executed.includes(kind))
         )
         yield* elapse(server.close)
       })
