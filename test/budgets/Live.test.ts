@@ -74,6 +74,7 @@ const skippingClock = (): Clock.Clock => {
   let now = 0
   return Object.assign(Clock.make(), {
     unsafeCurrentTimeMillis: () => now,
+    unsafeCurrentTimeNanos: () => BigInt(Math.round(1e6 * now)),
     sleep: (duration: Duration.Duration) =>
       Effect.async<void>((resume) => void setImmediate(resume, Effect.void)).pipe(
         Effect.map(() => void (now += Duration.toMillis(duration)))
