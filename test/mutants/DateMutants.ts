@@ -30,7 +30,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A transaction times out when the date is set forward",
     source: "analysis",
     file: "cache/Transaction.ts",
-    find: "while ((yield* monotonicNow)",
+    find: "while ((yield* now)",
     replace: "while ((yield* Clock.currentTimeMillis)",
     test: {
       file,

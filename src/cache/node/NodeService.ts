@@ -21,7 +21,6 @@ import type { MembersChange, WriteError } from "../CacheService.js"
 import * as CallOptions from "../CallOptions.js"
 import * as KeyRequests from "../KeyRequests.js"
 import * as Lifetime from "../Lifetime.js"
-import type * as Requests from "../Requests.js"
 import * as Traces from "../Traces.js"
 import * as NodeRequests from "./NodeRequests.js"
 
@@ -80,7 +79,7 @@ const changeMembers = (node: Node["Type"]) => (change: Change): Effect.Effect<nu
  * closed. Leases must be released before that, because a draining node refuses all requests.
  */
 export const layer = (
-  settings: Requests.Settings,
+  settings: NodeRequests.Settings,
   clock: Effect.Effect<Clock.Clock> = Effect.clock
 ): Layer.Layer<RaftCache | Node, never, Node | LocalStore.LocalStore> =>
   Layer.scopedContext(
