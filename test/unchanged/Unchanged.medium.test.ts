@@ -60,8 +60,14 @@ describe("npm run unchanged", { timeout: 120_000 }, () => {
       .toMatchObject({ status: 1, stdout: expect.stringMatching(/of redis" differs/) })
   })
 
+  it("does not succeed if a load was renamed", () => {
+    edit("test/loads/Loads.ts", "reconnect in overload", "reconnect later")
+    expect(unchanged("HEAD", "--only", "load reconnect"))
+      .toMatchObject({ status: 2, stderr: expect.stringContaining("2 were not compared") })
+  })
+
   it.each([
-    [[], "Usage"],
+    [["--help"], "Usage"],
     [["no-such-commit"], "no-such-commit"],
     [["HEAD~"], "Choose a later commit"],
     [["HEAD", "--only", "no such run"], "no run of both trees matches"]

@@ -14,16 +14,25 @@ import { parseArgs } from "node:util"
 import { Worker } from "node:worker_threads"
 
 const USAGE = "Usage: npm run unchanged -- COMMIT [--seeds 15] [--only PATTERN]"
+/** Far longer than a run takes, unless it is endless. */
+const RUN_LIMIT_MILLIS = 300_000
+
 const RUNS = "test/unchanged/Runs.ts"
 
 const root = join(import.meta.dirname, "../..")
 const folder = mkdtempSync(join(tmpdir(), "raftcache-unchanged-"))
 const workers = []
+process.on("exit", () => rmSync(folder, { recursive: true, force: true }))
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(2))
 
 const readArguments = () => {
+  const options = {
+    only: { type: "string", default: "" },
+    seeds: { type: "string", default: "15" }
+  }
   const { positionals, values: { only, seeds } } = parseArgs({
     allowPositionals: true,
-    options: { only: { type: "string", default: "" }, seeds: { type: "string", default: "15" } }
+    options: { ...options, help: { type: "boolean" } }
   })
   if (positionals.length !== 1 || !/^\d{1,6}$/.test(seeds)) throw new Error(USAGE)
   return { commit: positionals[0], pattern: new RegExp(only), seeds: Number(seeds) }
@@ -55,9 +64,11 @@ const start = async (name, tree, seeds) => {
   const worker = new Worker(outfile, { workerData: { seeds } })
   workers.push(worker)
   const answer = (what) =>
-    once(worker, "message").then(([message]) => message, (cause) => {
-      throw new Error(`${what} fails in ${name}: ${cause.stack}`)
-    })
+    once(worker, "message", { signal: AbortSignal.timeout(RUN_LIMIT_MILLIS) })
+      .then(([message]) => message, (cause) => {
+        const why = cause.name === "AbortError" ? "it does not end" : cause.stack
+        throw new Error(`${what} fails in ${name}: ${why}`)
+      })
   const hashOf = (run) => (worker.postMessage(run), answer(`"${run}"`))
   return { name, runs: await answer(RUNS), hashOf }
 }
@@ -82,6 +93,9 @@ const compare = async ({ commit, pattern, seeds }) => {
     compared++
   }
   if (compared === 0) throw new Error(`no run of both trees matches ${pattern}`)
+  if (compared < runs.length) {
+    throw new Error(`${compared} runs are equal, but ${runs.length - compared} were not compared`)
+  }
   console.log(`The working tree behaves like ${commit}. Runs compared: ${compared}.`)
   return 0
 }
@@ -93,5 +107,4 @@ try {
   process.exitCode = 2
 } finally {
   await Promise.all(workers.map((worker) => worker.terminate()))
-  rmSync(folder, { recursive: true, force: true })
 }
