@@ -7,12 +7,13 @@
 import { Slab } from "../../base/bytes/Slab.js"
 import * as Steps from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
-import { isRead, valueBytes, VIEW_BYTES } from "../../contract/replies/DeferredReply.js"
+import { endAll, isRead, valueBytes, VIEW_BYTES } from "../../contract/replies/DeferredReply.js"
 import type { DeferredRead, DeferredReply } from "../../contract/replies/DeferredReply.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Reply } from "../../contract/replies/Reply.js"
 import { ReplyDecoder } from "../../contract/replies/ReplyDecoder.js"
 import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
+import type { Limits } from "../Limits.js"
 import type { Context, DataCommand } from "./DataCommand.js"
 
 export const TOO_MANY_VIEWS = "ERR too many long reads wait for their replies at this node, so " +
@@ -87,26 +88,66 @@ const PIECE_BYTES = 16 * 1024
 const slab = new Slab(PIECE_BYTES)
 const writer = new ReplyEncoder()
 
-/** Executes a read on the current state of the store. `give` writes the reply later. */
-export const keep = (
-  command: Reading,
-  words: Words,
-  contextOf: (reply: ReplyEncoder) => Context
+interface Call {
+  readonly command: Reading
+  readonly words: Words
+}
+
+type ContextOf = (reply: ReplyEncoder) => Context
+
+/** Executes reads on the current state of the store, and encodes their replies as one list. */
+const execute = (
+  calls: ReadonlyArray<Call>,
+  { gatheredBytes }: Limits,
+  contextOf: ContextOf,
+  give: (
+    replies: ReplyDecoder,
+    reply: Reply,
+    deferred: BufferedReply["deferred"]
+  ) => Steps.Steps | void
 ): BufferedReply => {
-  const context = contextOf(writer)
-  const { store } = context
   const deferred: Array<DeferredReply> = []
-  writer.transaction(1, store.limits.gatheredBytes, deferred)
-  const bytes = command.work?.(words, store) ?? 0
-  Steps.finish(read(command, words, bytes, context, writer))
+  writer.transaction(calls.length, gatheredBytes, deferred)
+  for (const { command, words } of calls) {
+    const context = contextOf(writer)
+    Steps.finish(read(command, words, command.work?.(words, context.store) ?? 0, context, writer))
+  }
   const encoded = writer.take(slab)
+  const views = deferred.filter(isRead).length
   return {
-    bytes: encoded.length + (deferred.some(isRead) ? VIEW_BYTES : valueBytes(deferred)),
+    bytes: encoded.length + views * VIEW_BYTES + valueBytes(deferred),
     deferred,
-    give: (reply) => {
-      const replies = new ReplyDecoder(encoded, deferred)
-      const short = replies.take()
-      return short === undefined ? replies.rest(reply) : EncodedReply.writeTo(short, reply)
-    }
+    give: (reply) => give(new ReplyDecoder(encoded, deferred), reply, deferred)
+  }
+}
+
+/** Executes a read now. `give` writes the reply later. */
+export const keep = (call: Call, limits: Limits, contextOf: ContextOf): BufferedReply =>
+  execute([call], limits, contextOf, (replies, reply) => {
+    const short = replies.take()
+    return short === undefined ? replies.rest(reply) : EncodedReply.writeTo(short, reply)
+  })
+
+/** Executes the reads of a transaction now. `give` writes the list of their replies later. */
+export const keepAll = (
+  calls: ReadonlyArray<Call>,
+  limits: Limits,
+  contextOf: ContextOf
+): BufferedReply =>
+  execute(calls, limits, contextOf, (replies, reply, deferred) => {
+    const steps = giveAll(replies, reply, deferred)
+    // Only steps that have begun end their views if they are given up.
+    return steps.next().done === true ? undefined : steps
+  })
+
+function* giveAll(
+  replies: ReplyDecoder,
+  reply: Reply,
+  deferred: BufferedReply["deferred"]
+): Steps.Steps {
+  try {
+    yield* replies.all(reply)
+  } finally {
+    endAll(deferred)
   }
 }

@@ -42,6 +42,35 @@ describe("a node's time", () => {
   })
 })
 
+describe("a node's time is close to that of a peer", () => {
+  const isClose = (error: number, { later = 0, peer = "n2", roundTrip = 0 } = {}) => {
+    const errorWith = make([0, DAY], { roundTrip })
+    errorWith(error, later)
+    return errorWith.time.isCloseTo(peer, errorWith.time.nowMillis(), 0)
+  }
+
+  it("if they are at most 50 ms apart", () => {
+    expect([-51, -50, 50, 51].map((error) => isClose(error))).toEqual([false, true, true, false])
+  })
+
+  it("wherever in its round trip the reading was taken", () => {
+    expect([-21, -20, 50].map((error) => isClose(error, { roundTrip: 30 })))
+      .toEqual([false, true, true])
+    expect(isClose(50, { roundTrip: 101 })).toBe(false)
+  })
+
+  it("only with a reading of the last 3 s, unless the peer is the node itself", () => {
+    expect([3_000, 3_001].map((later) => isClose(0, { later }))).toEqual([true, false])
+    expect(["n1", "n3", "n4"].map((peer) => isClose(0, { peer }))).toEqual([true, false, false])
+  })
+
+  it("only if it was so when the read was granted", () => {
+    const { time } = make([0, 0])
+    const since = (millis: number) => time.isCloseTo("n2", time.nowMillis() - millis, 200)
+    expect([-51, 0, 250, 251].map(since)).toEqual([false, true, true, false])
+  })
+})
+
 describe("a clock that was overruled", () => {
   const overruled = () => {
     const errorWith = make([0, 0])
