@@ -55,6 +55,8 @@ export class SimClock {
   readonly #timeline: Timeline
   readonly #owner: number
   readonly drift: number
+  /** The true time of the last jump. */
+  jumpedMicros = -Infinity
   #skewMillis: number
   readonly service: Clock.Clock
 
@@ -77,6 +79,14 @@ export class SimClock {
   /** Moves the wall clock by `millis`. */
   jump(millis: number): void {
     this.#skewMillis += millis
+    this.jumpedMicros = this.#timeline.nowMicros
+  }
+
+  /**
+   * The wall clock, for oracles. Unlike the readings of a node, it is not a part of `errorMillis`.
+   */
+  get shownMillis(): number {
+    return dateOf(this.#monotonicMicros()) + this.#skewMillis
   }
 
   #monotonicMicros(): number {
@@ -84,7 +94,7 @@ export class SimClock {
   }
 
   #wallMillis(): number {
-    const millis = dateOf(this.#monotonicMicros()) + this.#skewMillis
+    const millis = this.shownMillis
     const error = millis - dateOf(this.#timeline.nowMicros)
     this.errorMillis.least = Math.min(this.errorMillis.least, error)
     this.errorMillis.most = Math.max(this.errorMillis.most, error)

@@ -1,7 +1,8 @@
 /**
  * Adds Redis clients to a run, and the events that matter most to their connections: planned stops,
  * also of a node without a leader, outages after which a node catches up by a snapshot, and
- * partitions and stalls of a disk that are long enough for a node to end its connections.
+ * partitions and stalls of a disk that are long enough for a node to end its connections. In
+ * some runs, clocks differ and jump by so little that no majority overrules them.
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, Scenario } from "./Scenario.js"
@@ -18,6 +19,25 @@ const STALL_PER_MILLE = 200
 
 /** The election timeouts after which a leader with a stalled disk has a successor. */
 const STEP_DOWN_TIMEOUTS = 5
+
+/** Around the bound for the TTLs of a follower, and far beyond it. */
+const SKEWS = { perMille: 500, millis: [40, 200, 1_500], jumps: 3 } as const
+
+const withSmallSkews = (dice: Dice, scenario: Scenario): Scenario => {
+  if (!dice.chance(SKEWS.perMille)) return scenario
+  const { clocks, faults, nodes, safetyMicros } = scenario
+  const limit = dice.oneOf(SKEWS.millis)
+  const jumps = range(dice.between(0, SKEWS.jumps)).map((): Fault => ({
+    atMicros: dice.below(safetyMicros),
+    forMicros: 0,
+    trouble: { _tag: "Jump", node: dice.below(nodes), millis: dice.between(-limit, limit) }
+  }))
+  return {
+    ...scenario,
+    clocks: clocks.map((clock) => ({ ...clock, skewMillis: dice.between(-limit, limit) })),
+    faults: [...faults, ...jumps].sort((one, other) => one.atMicros - other.atMicros)
+  }
+}
 
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   const { electionTimeoutMillis, faults, nodes, safetyMicros } = scenario
@@ -56,11 +76,12 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     trouble: { _tag: "Stall", node: dice.chance(500) ? "leader" : dice.below(nodes) }
   }
   const long = hasPartition ? [partition] : dice.chance(STALL_PER_MILLE) ? [stall] : []
-  return {
+  return withSmallSkews(dice, {
     ...scenario,
     application: "redis",
     redisClients,
+    hasTtlReads: true,
     safetyMicros: safetyMicros + (long[0]?.forMicros ?? 0),
     faults: [...faults, ...added, ...long].sort((one, other) => one.atMicros - other.atMicros)
-  }
+  })
 }

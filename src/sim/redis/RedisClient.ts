@@ -12,7 +12,7 @@ import type { Request } from "./RedisRequests.js"
 import * as Replies from "./Replies.js"
 import { SimSocket } from "./SimSocket.js"
 import type { Ending } from "./SimSocket.js"
-import type { Moment, Transcript } from "./Transcript.js"
+import type { LeaderTime, Moment, Transcript } from "./Transcript.js"
 
 /** Mean times between two pipelines, and until a client leaves. */
 const GAPS_MICROS = [20_000, 80_000] as const
@@ -32,6 +32,7 @@ export interface Parts {
   readonly name: string
   readonly scheduler: SimScheduler
   readonly delayMicros: () => number
+  readonly leaderTime: () => LeaderTime | undefined
   /** Returns a tag that is unique in the run. */
   readonly nextTag: () => string
   /** Called once, when the client has lost or given up its connection. */
@@ -89,16 +90,18 @@ export class RedisClient {
 
   #now(): Moment {
     const { known, nowMicros } = this.#parts.world
-    return { micros: nowMicros, committed: known.index }
+    return { micros: nowMicros, committed: known.index, leader: this.#parts.leaderTime() }
   }
 
   #work(gapMicros: number, unansweredLimit: number): void {
     const { dice, nextTag, world } = this.#parts
     const { calls, habits } = this.transcript
+    const hasTtlReads = world.scenario.hasTtlReads === true
     this.#after(dice.exponential(gapMicros), () => {
       if (this.#state !== "Sending") return
       const nowMillis = EPOCH_MILLIS + Math.floor(world.nowMicros / 1_000)
-      const draw = () => RedisRequests.draw({ dice, habits, nowMillis, tag: nextTag() })
+      const draw = () =>
+        RedisRequests.draw({ dice, habits, hasTtlReads, nowMillis, tag: nextTag() })
       if (calls.length - this.#answered <= unansweredLimit) {
         this.#send(Array.from({ length: dice.oneOf(PIPELINE_LENGTHS) }, draw).flat())
         if (world.scenario.disk.bytesPerSecond !== undefined && dice.chance(BULK_PER_MILLE)) {
