@@ -123,8 +123,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Each heartbeat restarts the time in which a majority must answer",
     source: "analysis",
     file: "raft/reads/HeartbeatRounds.ts",
-    find: "[...next.rounds, {",
-    replace: "[...next.rounds.map((each) => ({ ...each, sentAt: next.now })), {"
+    find: "[...next.rounds, sent]",
+    replace: "[...next.rounds.map((each) => ({ ...each, sentAt: next.now })), sent]"
   },
   {
     id: "Z74",

@@ -26,6 +26,7 @@ export const drawLimits = (dice: Dice): Limits =>
     inflightBytes: dice.between(1, 400),
     uncommittedBytes: dice.between(1, 1000),
     applyBytes: dice.between(1, 150),
+    narrowRoundTicks: 2,
     clockDriftPercent: 25
   }
 

@@ -31,6 +31,7 @@ import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
 import { PendingWritesOracle } from "../oracles/process/PendingWritesOracle.js"
 import { QueueOracle } from "../oracles/process/QueueOracle.js"
 import { RetryOracle } from "../oracles/process/RetryOracle.js"
+import * as RoundOracle from "../oracles/process/RoundOracle.js"
 import * as StepOracle from "../oracles/process/StepOracle.js"
 import * as TailOracle from "../oracles/process/TailOracle.js"
 import { TickOracle } from "../oracles/process/TickOracle.js"
@@ -101,6 +102,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     new TickOracle(world, scenario.clocks[number]?.driftPartsPerMillion ?? 0),
     TailOracle.make(world),
     CounterOracle.make(world),
+    RoundOracle.make(world),
     retries,
     new AbdicationOracle(world),
     ExtensionOracle.make(world),

@@ -60,6 +60,7 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "windowsBytes") }),
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "retentionFactor") }),
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "roundsPerTick") }),
+  (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "narrowRoundTicks") }),
   limit("appendBytes"),
   limit("inflightAppends"),
   limit("inflightBytes"),
