@@ -7,6 +7,7 @@ import { mutants as background } from "./BackgroundMutants.js"
 import { mutants as calls } from "./CallMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
+import { mutants as cheapReads } from "./CheapReadMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as congestion } from "./CongestionMutants.js"
@@ -68,6 +69,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...fleet,
   ...calls,
   ...dates,
+  ...cheapReads,
   ...leftovers,
   ...model,
   ...loading,
