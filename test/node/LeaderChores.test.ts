@@ -134,7 +134,7 @@ describe("a leader chore", () => {
       elected: () => elections++
     }], () => 1_000_000)
     const next = (term: number, now: number) => {
-      chores.turn({ role: "Leader", term, now })
+      chores.turn({ applied: 0, role: "Leader", term, now })
       for (const { done } of chores.next(BEFORE_COMMANDS)) done()
     }
     next(1, 100)
@@ -144,6 +144,45 @@ describe("a leader chore", () => {
     next(3, 106)
     next(3, 111)
     assert.deepStrictEqual([asked, elections], [[50, 50], 2])
+  })
+
+  describe("without client commands", () => {
+    /** Returns a turn of a leader, which gives the times at which the chore was checked. */
+    const makeTurn = () => {
+      const asked: Array<number> = []
+      const dueMillis = (millis: number) => (asked.push(millis), Infinity)
+      const timed = { ...chore(Infinity).self, dueMillis, elected: () => {} }
+      const chores = new LeaderChores([timed], () => 0)
+      return (now: number, { applied = 0, lagTicks = 0, term = 1 } = {}) => {
+        chores.turn({ applied, now, role: "Leader", term }, lagTicks)
+        if (chores.mayBeDue) chores.next(WITHOUT_COMMANDS)
+        return asked.splice(0)
+      }
+    }
+
+    it("is checked once for each tick, entry and term", () => {
+      const turn = makeTurn()
+      const turns = [turn(0), turn(0), turn(0, { term: 2 }), turn(1, { term: 2 })]
+      turns.push(turn(1, { term: 2 }), turn(1, { applied: 1, term: 2 }))
+      assert.deepStrictEqual(turns, [[0], [], [0], [10], [], [10]])
+    })
+
+    it("is checked in each turn with lag, and no later turn counts that lag again", () => {
+      const turn = makeTurn()
+      assert.deepStrictEqual([turn(0), turn(0, { lagTicks: 3 }), turn(0), turn(1)], [
+        [0],
+        [30],
+        [],
+        [40]
+      ])
+    })
+
+    it("wakes the leader at the next tick if it has become due in a turn without a check", () => {
+      const { states: [state], upkeep } = make(GRAIN_MILLIS)
+      upkeep.next(WITHOUT_COMMANDS)
+      state!.dueMillis = 0
+      assert.deepStrictEqual([upkeep.mayBeDue, upkeep.ticksUntilDue], [false, 1])
+    })
   })
 
   describe("that is a clock", () => {
@@ -177,10 +216,10 @@ describe("a leader chore", () => {
 
     it("is repeated in the same millisecond after a refusal, and in a new term", () => {
       const { chores } = makeClock()
-      chores.turn({ role: "Leader", term: 1, now: 0 })
+      chores.turn({ applied: 0, role: "Leader", term: 1, now: 0 })
       chores.next(BEFORE_COMMANDS)[0]!.done(true)
       assert.lengthOf(chores.next(BEFORE_COMMANDS), 1)
-      chores.turn({ role: "Leader", term: 2, now: 0 })
+      chores.turn({ applied: 0, role: "Leader", term: 2, now: 0 })
       assert.lengthOf(chores.next(BEFORE_COMMANDS), 1)
     })
   })
