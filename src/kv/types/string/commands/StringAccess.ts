@@ -39,6 +39,14 @@ export const readString = (context: Context, key: Key.Key): Text | string => {
   return stringIn(lookUp(context, key))
 }
 
+/** Like `readString`, for a string that is only passed to the reply, at once. */
+export const readForReply = (context: Context, key: Key.Key): Text | string => {
+  context.store.retain(key)
+  const record = lookUp(context, key)
+  const isCopied = record !== undefined && record.lengthBytes < (context.reply.copiedBytes ?? 0)
+  return isCopied ? borrowedFrom(record) : stringIn(record)
+}
+
 /**
  * Like `readString`, for a command that keeps no reference to the string. The next write can then
  * change a long string in place instead of copying it (store/EditedStrings.ts).
