@@ -22,8 +22,7 @@ const textOf = (words: ReadonlyArray<Uint8Array>): string =>
   JSON.stringify(words.map((word) => Latin1.decode(word, 0, word.length)))
 
 /** Returns all requests and errors as text. */
-const read = (pieces: ReadonlyArray<Uint8Array>): string => {
-  const parser = new Resp.Parser()
+const read = (pieces: ReadonlyArray<Uint8Array>, parser = new Resp.Parser()): string => {
   const found: Array<string | ReadonlyArray<Uint8Array>> = []
   let pushedBytes = 0
   for (const piece of pieces) {
@@ -46,10 +45,20 @@ const read = (pieces: ReadonlyArray<Uint8Array>): string => {
   return found.map((each) => typeof each === "string" ? each : textOf(each)).join("\n")
 }
 
+/** The general path must agree with the fast one, for a client with and without a password. */
+const comparePaths = (stream: Uint8Array, isUnauthenticated: boolean): void => {
+  const [fast, general] = [0, 1].map(() => new Resp.Parser(() => isUnauthenticated))
+  insist("readShort" in general!, "the fast path can be turned off")
+  Object.assign(general!, { readShort: () => false })
+  const [found, expected] = [read([stream], fast), read([stream], general)]
+  if (found !== expected) throw new Error(`the fast path finds ${found}, and not ${expected}`)
+}
+
 const check = (seed: number): void => {
   const dice = new Dice(seed)
   const stream = RespStreams.draw(dice)
   const pieces = RespStreams.split(dice, stream)
+  comparePaths(stream, dice.chance(0.5))
   const differs = (pieces: ReadonlyArray<Uint8Array>) =>
     read(pieces) !== read([RespStreams.concat(pieces)])
   if (!differs(pieces)) return
@@ -92,6 +101,16 @@ describe("random bytes", () => {
       }
     }
   )
+
+  it("give the same result on both paths at the limits of the fast one", () => {
+    const limit = Resp.UNAUTHENTICATED_BULK_LIMIT_BYTES
+    for (const count of [1, 9, 10, 11]) {
+      for (const length of ["0", "01", "1", `${limit}`, `${limit + 1}`]) {
+        const word = `$${length}\r\n${"x".repeat(Number(length))}\r\n`
+        comparePaths(Latin1.encode(`*${count}\r\n${word.repeat(count)}`), true)
+      }
+    }
+  })
 
   it("never need more memory than the limit of one request, even if it does not end", () => {
     for (const opening of RespStreams.openings) {
