@@ -10,6 +10,8 @@ import { ReplyEncoder } from "../../../../src/contract/replies/ReplyEncoder.js"
 import * as CommandTable from "../../../../src/kv/CommandTable.js"
 import * as Limits from "../../../../src/kv/Limits.js"
 import * as Layout from "../../../../src/kv/memory/Layout.js"
+import * as GeoArea from "../../../../src/kv/types/zset/GeoArea.js"
+import { Dice } from "../../../raft/Dice.js"
 import { last, Replica, shown } from "../Replica.js"
 
 const SIZE = 600
@@ -30,6 +32,29 @@ const ALL = "fromlonlat 0 0 byradius 1000 km"
 describe("GEOADD", () => {
   it("adds nothing if the last of many positions is invalid", () => {
     expect(last(`geoadd g ${places} 0 86 x`, "exists g").reply).toBe(0)
+  })
+})
+
+describe("the estimate of a search", () => {
+  it("never contradicts the exact distance, also at the edge and at the antipode", () => {
+    const dice = new Dice(1)
+    const degrees = (limit: number) => limit * (dice.below(2_000_001) / 1_000_000 - 1)
+    const verdicts = new Set<boolean | undefined>()
+    for (let left = 20_000; left > 0; left--) {
+      const from = { longitude: degrees(180), latitude: degrees(85) }
+      const reach = dice.pick([0, 1e-7, 1e-3, 1, 80])
+      const near = dice.chance(0.2)
+        ? { longitude: from.longitude + 180, latitude: -from.latitude }
+        : from
+      const to = { longitude: near.longitude + degrees(reach), latitude: near.latitude }
+      const radius = GeoArea.metersBetween(from, to) *
+        (1 + dice.pick([0, 2e-16, -2e-16, 0.1, -0.1]))
+      const shape = { isBox: false, halfWidth: radius, halfHeight: radius, unitMeters: 1 }
+      const verdict = GeoArea.estimateWithin(from, shape, to)
+      verdicts.add(verdict)
+      expect([undefined, GeoArea.metersWithin(from, shape, to) !== undefined]).toContain(verdict)
+    }
+    expect(verdicts.size).toBe(3)
   })
 })
 
