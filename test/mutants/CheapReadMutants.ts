@@ -1,4 +1,4 @@
-/** Reads without a log entry, and rounds that go only to a majority. */
+/** Reads without a log entry, rounds that go only to a majority, and the fast paths of a read. */
 import type { Mutant } from "./Mutant.js"
 
 const unlogged = (name: string) => ({ file: "redis/server/UnloggedReads.test.ts", name })
@@ -118,6 +118,94 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     find: "HeartbeatRounds.confirmedOfAll(next)",
     replace: "HeartbeatRounds.confirmed(next)",
     test: narrow("can be the successor of the leader")
+  },
+  {
+    id: "CR15",
+    title: "A turn with lag skips the chores",
+    file: "node/LeaderChores.ts",
+    find: "leadingMillis !== this.#leadingMillis ||",
+    replace: "(lagTicks === 0 && leadingMillis !== this.#leadingMillis) ||",
+    test: {
+      file: "node/LeaderChores.test.ts",
+      name: "is checked in each turn with lag, and no later turn counts that lag again"
+    }
+  },
+  {
+    id: "CR16",
+    title: "An applied entry does not cause a check of the chores",
+    file: "node/LeaderChores.ts",
+    find: " || applied !== this.#applied",
+    replace: "",
+    test: {
+      file: "node/LeaderChores.test.ts",
+      name: "is checked once for each tick, entry and term"
+    }
+  },
+  {
+    id: "CR17",
+    title: "A timer that has run keeps the context of its caller",
+    file: "live/SystemTime.ts",
+    find: "    timer = undefined\n",
+    replace: "",
+    test: {
+      file: "live/SystemTime.test.ts",
+      name: "does not keep the context of its caller once it has run"
+    }
+  },
+  {
+    id: "CR18",
+    title: "A cancelled timer keeps the context of its caller",
+    file: "live/SystemTime.ts",
+    find: "timer = void timer?.close()",
+    replace: "void timer?.close()",
+    test: {
+      file: "live/SystemTime.test.ts",
+      name: "does not keep the context of its caller once it is cancelled"
+    }
+  },
+  {
+    id: "CR19",
+    title: "The common shape lacks a field",
+    file: "kv/commands/Shape.ts",
+    find: "runsAsRead: _,",
+    replace: "",
+    test: {
+      file: "kv/commands/Shape.test.ts",
+      name: "has every field of every command, in the same order"
+    }
+  },
+  {
+    id: "CR20",
+    title: "The fast path of the parser takes long arguments before authentication",
+    file: "wire/Resp.ts",
+    find: " || length > UNAUTHENTICATED_BULK_LIMIT_BYTES) return false",
+    replace: ") return false",
+    test: {
+      file: "wire/RespFuzz.medium.test.ts",
+      name: "give the same result on both paths at the limits of the fast one"
+    }
+  },
+  {
+    id: "CR21",
+    title: "A geo search trusts its estimate at the edge",
+    file: "kv/types/zset/GeoArea.ts",
+    find: "> meters * MARGIN.share + MARGIN.meters",
+    replace: ">= 0",
+    test: {
+      file: "kv/types/zset/Geo.test.ts",
+      name: "never contradicts the exact distance, also at the edge and at the antipode"
+    }
+  },
+  {
+    id: "CR22",
+    title: "GET lends the bytes of a value to a reply that does not copy them",
+    file: "kv/types/string/commands/StringAccess.ts",
+    find: "record.lengthBytes < (context.reply.copiedBytes ?? 0)",
+    replace: "true",
+    test: {
+      file: "kv/types/string/commands/LentValues.test.ts",
+      name: "is not changed by a later write"
+    }
   }
 ]
 

@@ -1,0 +1,49 @@
+import { describe, expect, it, vi } from "@effect/vitest"
+import { AsyncLocalStorage } from "node:async_hooks"
+import * as AsyncContext from "../../src/live/AsyncContext.js"
+import * as SystemTime from "../../src/live/SystemTime.js"
+import { aliveAfterCollection } from "../Garbage.js"
+
+const storage = new AsyncLocalStorage<object>()
+
+/** Calls `start` in the context of a caller, and returns a weak reference to that context. */
+const inContext = (start: () => SystemTime.Cancel) => {
+  const store = {}
+  return { cancel: storage.run(store, start), context: new WeakRef(store) }
+}
+
+describe("a timer", () => {
+  it("does not keep the context of its caller once it is cancelled", async () => {
+    const { cancel, context } = inContext(() => SystemTime.after(60_000, () => {}))
+    cancel()
+    expect(await aliveAfterCollection(context)).toBeUndefined()
+    cancel()
+  })
+
+  it("does not keep the context of its caller once it has run", async () => {
+    let ring = (): void => {}
+    const rung = new Promise<void>((resolve) => ring = resolve)
+    const { cancel, context } = inContext(() => SystemTime.after(1, ring))
+    await rung
+    expect(await aliveAfterCollection(context)).toBeUndefined()
+    cancel()
+  })
+
+  it("of the node never has the context of a caller", async () => {
+    const { cancel, context } = inContext(() =>
+      AsyncContext.detached(() => SystemTime.after(60_000, () => {}))
+    )
+    expect(await aliveAfterCollection(context)).toBeUndefined()
+    cancel()
+  })
+
+  it("runs although the timers of the module were faked before the import", async () => {
+    vi.resetModules()
+    vi.doMock("node:timers", () => ({ setImmediate: () => {}, setTimeout: () => {} }))
+    const { after, afterIo } = await import("../../src/live/SystemTime.js")
+    vi.doUnmock("node:timers")
+    const run = (start: (work: () => void) => unknown) =>
+      new Promise((resolve) => start(() => resolve("ran")))
+    expect([await run(afterIo), await run((work) => after(1, work))]).toEqual(["ran", "ran"])
+  })
+})
