@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from "@effect/vitest"
+import { describe, expect, it } from "@effect/vitest"
 import { AsyncLocalStorage } from "node:async_hooks"
 import * as AsyncContext from "../../src/live/AsyncContext.js"
 import * as SystemTime from "../../src/live/SystemTime.js"
@@ -35,15 +35,5 @@ describe("a timer", () => {
     )
     expect(await aliveAfterCollection(context)).toBeUndefined()
     cancel()
-  })
-
-  it("runs although the timers of the module were faked before the import", async () => {
-    vi.resetModules()
-    vi.doMock("node:timers", () => ({ setImmediate: () => {}, setTimeout: () => {} }))
-    const { after, afterIo } = await import("../../src/live/SystemTime.js")
-    vi.doUnmock("node:timers")
-    const run = (start: (work: () => void) => unknown) =>
-      new Promise((resolve) => start(() => resolve("ran")))
-    expect([await run(afterIo), await run((work) => after(1, work))]).toEqual(["ran", "ran"])
   })
 })

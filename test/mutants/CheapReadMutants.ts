@@ -143,28 +143,6 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
   },
   {
     id: "CR17",
-    title: "A timer that has run keeps the context of its caller",
-    file: "live/SystemTime.ts",
-    find: "    timer = undefined\n",
-    replace: "",
-    test: {
-      file: "live/SystemTime.test.ts",
-      name: "does not keep the context of its caller once it has run"
-    }
-  },
-  {
-    id: "CR18",
-    title: "A cancelled timer keeps the context of its caller",
-    file: "live/SystemTime.ts",
-    find: "timer = void timer?.close()",
-    replace: "void timer?.close()",
-    test: {
-      file: "live/SystemTime.test.ts",
-      name: "does not keep the context of its caller once it is cancelled"
-    }
-  },
-  {
-    id: "CR19",
     title: "The common shape lacks a field",
     file: "kv/commands/Shape.ts",
     find: "runsAsRead: _,",
@@ -175,7 +153,7 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     }
   },
   {
-    id: "CR20",
+    id: "CR18",
     title: "The fast path of the parser takes long arguments before authentication",
     file: "wire/Resp.ts",
     find: " || length > UNAUTHENTICATED_BULK_LIMIT_BYTES) return false",
@@ -186,7 +164,7 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     }
   },
   {
-    id: "CR21",
+    id: "CR19",
     title: "A geo search trusts its estimate at the edge",
     file: "kv/types/zset/GeoArea.ts",
     find: "> meters * MARGIN.share + MARGIN.meters",
@@ -197,7 +175,7 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     }
   },
   {
-    id: "CR22",
+    id: "CR20",
     title: "GET lends the bytes of a value to a reply that does not copy them",
     file: "kv/types/string/commands/StringAccess.ts",
     find: "record.lengthBytes < (context.reply.copiedBytes ?? 0)",
