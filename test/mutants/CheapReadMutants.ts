@@ -184,6 +184,22 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
       file: "kv/types/string/commands/LentValues.test.ts",
       name: "is not changed by a later write"
     }
+  },
+  {
+    id: "CR21",
+    title: "A transaction that only reads gathers any number of short replies in one step",
+    file: "kv/commands/BufferedReply.ts",
+    find: "writer.heldBytes > store.limits.copiedAtOnceBytes",
+    replace: "false",
+    test: unlogged("holds little of many values of 1000 bytes, and sends all")
+  },
+  {
+    id: "CR22",
+    title: "A transaction that gets no view gathers more than the node has room for",
+    file: "kv/commands/BufferedReply.ts",
+    find: "writer.heldBytes > store.shared.shares.replyBytes",
+    replace: "false",
+    test: unlogged("holds no more than the share for replies if no view is left")
   }
 ]
 

@@ -59,6 +59,11 @@ export class ReplyEncoder implements Reply {
     return this.#pieces.lengthBytes > 0 ? this.#pieces.lengthBytes : this.#encoded.length
   }
 
+  /** The memory of the reply so far, with its deferred parts. */
+  get heldBytes(): number {
+    return this.#pieces.lengthBytes + this.#deferredBytes
+  }
+
   /** Whether `take` would return the error `DROPPED`. */
   get isDropped(): boolean {
     return this.#isDropped
@@ -196,8 +201,7 @@ export class ReplyEncoder implements Reply {
   /** Drops the reply if it is a list that cannot hold so many bytes more. */
   #hasRoom(bytes: number): boolean {
     if (this.#isDropped) return false
-    const heldBytes = this.#pieces.lengthBytes + this.#deferredBytes
-    if (!this.#isList || heldBytes + bytes <= this.limitBytes) return true
+    if (!this.#isList || this.heldBytes + bytes <= this.limitBytes) return true
     if (this.#deferred !== undefined) endAll(this.#deferred.splice(0))
     this.forget()
     this.#isList = this.#isDropped = true

@@ -14,12 +14,15 @@ import type { Reply } from "../../contract/replies/Reply.js"
 import { ReplyDecoder } from "../../contract/replies/ReplyDecoder.js"
 import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
 import type { Limits } from "../Limits.js"
+import type { Database } from "../store/Database.js"
 import type { Context, DataCommand } from "./DataCommand.js"
 
 export const TOO_MANY_VIEWS = "ERR too many long reads wait for their replies at this node, so " +
   "this read was not executed. Send fewer at once"
 
-const REFUSED: DeferredRead = { reply: (reply) => reply.error(TOO_MANY_VIEWS), end: () => {} }
+const ignore = (): void => {}
+
+const REFUSED: DeferredRead = { reply: (reply) => reply.error(TOO_MANY_VIEWS), end: ignore }
 
 type Reading = Pick<DataCommand, "beginsAtOnce" | "run" | "work">
 
@@ -41,6 +44,12 @@ const begin = (
   }
 }
 
+/** Freezes the store. Returns undefined if the views have used up their share of the memory. */
+const viewOf = (store: Database): Database | undefined => {
+  const frozen = store.freeze()
+  return store.shared.hasTooManyViews ? void frozen.end() : frozen
+}
+
 /**
  * Executes a short read at once, and freezes the store for a long one. `bytes` is the cost of the
  * read (CommandCost.ts).
@@ -60,14 +69,11 @@ export const read = (
   if (begun?.isDone === true) {
     // A view would make the next edit of each long string copy it. Later costs are as with a view.
     store.edited.begin()
-    return writer.deferRead({ reply: begun.reply, end: () => {} })
+    return writer.deferRead({ reply: begun.reply, end: ignore })
   }
-  const frozen = store.freeze()
-  if (store.shared.hasTooManyViews) {
-    // All replicas must freeze and defer: later costs and the table of clients depend on it.
-    frozen.end()
-    return writer.deferRead(REFUSED)
-  }
+  // All replicas must freeze and defer: later costs and the table of clients depend on it.
+  const frozen = viewOf(store)
+  if (frozen === undefined) return writer.deferRead(REFUSED)
   writer.deferRead({
     reply: begun?.reply ?? ((reply) => run(words, { ...context, store: frozen, reply })),
     end: frozen.end
@@ -95,6 +101,25 @@ interface Call {
 
 type ContextOf = (reply: ReplyEncoder) => Context
 
+/**
+ * Short reads can have long replies together. Those after the first megabyte share one view, and
+ * run when their replies are due. If no view is left, they run at once while the node has room.
+ */
+const readAll = (calls: ReadonlyArray<Call>, contextOf: ContextOf): void => {
+  let frozen: Database | undefined
+  for (const [at, { command, words }] of calls.entries()) {
+    const context = contextOf(writer)
+    const { store } = context
+    if (writer.heldBytes > store.limits.copiedAtOnceBytes) frozen ??= viewOf(store)
+    if (frozen !== undefined) {
+      const later = { ...context, store: frozen }
+      const end = at === calls.length - 1 ? frozen.end : ignore
+      writer.deferRead({ reply: (reply) => command.run(words, { ...later, reply }), end })
+    } else if (writer.heldBytes > store.shared.shares.replyBytes) writer.error(TOO_MANY_VIEWS)
+    else Steps.finish(read(command, words, command.work?.(words, store) ?? 0, context, writer))
+  }
+}
+
 /** Executes reads on the current state of the store, and encodes their replies as one list. */
 const execute = (
   calls: ReadonlyArray<Call>,
@@ -108,12 +133,9 @@ const execute = (
 ): BufferedReply => {
   const deferred: Array<DeferredReply> = []
   writer.transaction(calls.length, gatheredBytes, deferred)
-  for (const { command, words } of calls) {
-    const context = contextOf(writer)
-    Steps.finish(read(command, words, command.work?.(words, context.store) ?? 0, context, writer))
-  }
+  readAll(calls, contextOf)
   const encoded = writer.take(slab)
-  const views = deferred.filter(isRead).length
+  const views = deferred.filter((each) => isRead(each) && each.end !== ignore).length
   return {
     bytes: encoded.length + views * VIEW_BYTES + valueBytes(deferred),
     deferred,
