@@ -200,6 +200,14 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     find: "writer.heldBytes > store.shared.shares.replyBytes",
     replace: "false",
     test: unlogged("holds no more than the share for replies if no view is left")
+  },
+  {
+    id: "CR23",
+    title: "A follower that lacks entries is left out of rounds",
+    file: "raft/reads/HeartbeatRounds.ts",
+    find: " && isReplicated(step.next)",
+    replace: "",
+    test: narrow("goes to all followers while one of them lacks an entry")
   }
 ]
 

@@ -62,6 +62,12 @@ describe("a round for reads", () => {
       .toEqual([["n2", "n3"], ["n3"]])
   })
 
+  it("goes to all followers while one of them lacks an entry", () => {
+    const written = after(answered(leading(), "n3"), propose(2), receive("n3", accepted(1, 2)))
+    expect([asked(written), asked(after(written, receive("n2", accepted(1, 2))))])
+      .toEqual([["n2", "n3"], ["n3"]])
+  })
+
   it("goes to all followers if the last majority is none any more", () => {
     const state = answered(leading(), "n3")
     const configuration = { ...state.configuration, voters: ["n1", "n2"] }
@@ -86,9 +92,9 @@ describe("a follower that a round has left out", () => {
   })
 
   it("can be the successor of the leader", () => {
-    const written = after(answered(leading(), "n3", "n2"), propose(2))
-    const ahead = after(written, persisted(written.seq), receive("n2", accepted(1, 2)), read(3))
-    const state = after(ahead, receive("n3", heartbeatResponse(1, ahead.round, 1)), transfer(4))
+    const narrow = after(answered(leading(), "n3", "n2"), read(2))
+    const written = after(answered(narrow, "n3"), propose(3))
+    const state = after(written, persisted(written.seq), receive("n2", accepted(1, 2)), transfer(4))
     expect(state.transfer?.to).toBe("n2")
   })
 })
