@@ -64,7 +64,7 @@ it("an embedded node takes the timeout from its options", async () => {
     id: "n4",
     data: temporaryFolder(),
     join: { at: `127.0.0.1:${cluster.nodes[0]!.redisPort}`, listen: `127.0.0.1:${listen}` },
-    redis: { port: port!, leaderlessTimeout: "1700ms" },
+    redis: { port: port!, leaderlessTimeout: "3700ms" },
     log: (_, message) => logged.push(message)
   })
   onTestFinished(() => cache.close())
@@ -72,5 +72,6 @@ it("an embedded node takes the timeout from its options", async () => {
   expect(await client.send("SET", "a", "1")).toBe("OK")
   for (const { program } of cluster.nodes) program.pause()
   await closing(client)
-  expect(logged.join()).toContain("no leader for 1.7 s")
+  const warning = await eventually(async () => logged.find((line) => line.startsWith("closing")))
+  expect(warning).toContain("no leader for 3.7 s")
 })
