@@ -229,7 +229,7 @@ describe("a client with tracking that does not read its replies", () => {
         "receives the message after the older reply to a read through the log",
         "GETEX",
         COUNT + 1,
-        ["TTL a"],
+        ["EVAL_RO return(-1) 1 a"],
         `:-1\r\n${invalidate("a")}`
       ]
     ] as const
@@ -255,7 +255,7 @@ describe("a client with tracking that does not read its replies", () => {
 describe("a client with tracking, if a write is applied before its reply is written", () => {
   it.scopedLive.each(
     [
-      ["TTL", ["TTL a"], ":-1\r\n"],
+      ["EVAL_RO", ["EVAL_RO return(-1) 1 a"], ":-1\r\n"],
       ["EXEC", ["MULTI", "GET a", "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n$3\r\nold\r\n"]
     ] as const
   )(

@@ -248,7 +248,7 @@ describe("a connection", () => {
       const { connect, node } = yield* serve()
       node.held = true
       const client = yield* connect
-      const transaction = request("MULTI") + request("GET", "a") + request("EXEC")
+      const transaction = request("MULTI") + request("GETEX", "a") + request("EXEC")
       client.send(request("INCR", "a") + request("GET", "a") + transaction + request("INCR", "a"))
       const calls = yield* called(node, 4)
       expect(kinds(node)).toEqual(["write", "read", "write", "write"])
