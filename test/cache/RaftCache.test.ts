@@ -20,6 +20,7 @@ import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
 import * as RedisServer from "../../src/redis/server/Server.js"
+import * as Cluster from "../process/Cluster.js"
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory", (it) => {
   it.effect("returns values as text, and as bytes with their revision", () =>
@@ -230,19 +231,8 @@ describe("the layer with options from the configuration", () => {
     }))
 })
 
-/** Ports that no process listens on. */
-const freePorts = (count: number) =>
-  Effect.promise(async () => {
-    const servers = await Promise.all(Array.from({ length: count }, () =>
-      new Promise<Net.Server>((resolve) => {
-        const server = Net.createServer().listen(0, "127.0.0.1", () => resolve(server))
-      })))
-    const ports = servers.map((server) =>
-      (server.address() as Net.AddressInfo).port
-    )
-    await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-    return ports
-  })
+/** The system's own choice could be taken by an outgoing connection before a node listens. */
+const freePorts = (count: number) => Effect.promise(() => Cluster.freePorts(count))
 
 const folder = Effect.acquireRelease(
   Effect.sync(() => mkdtempSync(join(tmpdir(), "raftcache-"))),
