@@ -62,10 +62,7 @@ export interface DevCluster {
   readonly status: (member: Member) => Effect.Effect<Status | undefined>
 }
 
-/**
- * macOS and Windows let a process listen on 127.0.0.1 while another listens on all addresses with
- * the same port, as Redis does. The new one then takes its clients. Only connecting shows this.
- */
+/** Listening may succeed on a port that another server uses (live/tcp/TakenPort.ts). */
 const isServed = (port: number): Effect.Effect<boolean> => Transport.isServed({ host: HOST, port })
 
 const portTaken = (port: number): RedisServer.RedisServerError =>

@@ -11,6 +11,7 @@ import type { LocalStore } from "../../access/node/LocalStore.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import { codeOf } from "../../live/SystemError.js"
 import * as HostName from "../../live/tcp/HostName.js"
+import * as TakenPort from "../../live/tcp/TakenPort.js"
 import { Node } from "../../node/Node.js"
 import type { Endpoint } from "../../service/Endpoints.js"
 import * as Members from "../../service/Members.js"
@@ -86,6 +87,7 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
     const server = Http.createServer({ requestTimeout: PATIENCE_MILLIS }, handler)
     server.maxConnections = CONNECTIONS_LIMIT
     server.timeout = PATIENCE_MILLIS
+    yield* Effect.mapError(TakenPort.refuse(address), (cause) => cannotListen(address, cause))
     const bound = yield* listen(server, address)
     yield* Effect.logInfo(`this node serves HTTP at http://${Members.formatAddress(bound)}`)
     const attach = Effect.gen(function*() {

@@ -14,6 +14,7 @@ import * as NodeOptions from "../../live/NodeOptions.js"
 import * as OptionCheck from "../../live/options/OptionCheck.js"
 import { codeOf } from "../../live/SystemError.js"
 import * as HostName from "../../live/tcp/HostName.js"
+import * as TakenPort from "../../live/tcp/TakenPort.js"
 import * as Transport from "../../live/Transport.js"
 import type { Node } from "../../node/Node.js"
 import type { Endpoint, Endpoints } from "../../service/Endpoints.js"
@@ -118,18 +119,19 @@ const make = (
 const listen =
   ({ host, port }: Endpoint, tls: ClientTls.ClientTls | undefined): Listener["Type"]["listen"] =>
   (acceptor) =>
-    Transport.listen(
-      {
-        host,
-        port,
-        allowHalfOpen: true,
-        keepAlive: true,
-        keepAliveInitialDelay: KEEP_ALIVE_MILLIS,
-        tls: tls?.listenOptions(acceptor)
-      },
-      acceptor.accept,
-      (error) => acceptor.warning("accept", notAccepted(error))
-    ).pipe(
+    TakenPort.refuse({ host, port }).pipe(
+      Effect.zipRight(Transport.listen(
+        {
+          host,
+          port,
+          allowHalfOpen: true,
+          keepAlive: true,
+          keepAliveInitialDelay: KEEP_ALIVE_MILLIS,
+          tls: tls?.listenOptions(acceptor)
+        },
+        acceptor.accept,
+        (error) => acceptor.warning("accept", notAccepted(error))
+      )),
       Effect.mapError((cause) => new ListenError({ cause })),
       Effect.tap((bound) => HostName.warnOfLoopback(host, bound, "--redis")),
       Effect.tap((bound) => tls && Effect.forkScoped(Effect.interruptible(tls.follow(bound))))

@@ -1,0 +1,76 @@
+/** macOS and Windows let a node listen on a port that another server uses. */
+import { once } from "node:events"
+import { writeFileSync } from "node:fs"
+import { createServer } from "node:net"
+import { join } from "node:path"
+import { pathToFileURL } from "node:url"
+import { afterEach, describe, expect, it, onTestFinished } from "vitest"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
+import { MAIN, Program } from "./Program.js"
+
+afterEach(cleanUp)
+
+/** Imitates those systems: listening on the taken port succeeds, although on another port. */
+const imitation = (platform: string, taken: number): string => `
+  import { Server } from "node:net"
+  Object.defineProperty(process, "platform", { value: "${platform}" })
+  const { listen } = Server.prototype
+  Server.prototype.listen = function(where, ...rest) {
+    return listen.call(this, where.port === ${taken} ? { ...where, port: 0 } : where, ...rest)
+  }`
+
+const WORKER = `
+  import Cluster from "node:cluster"
+  if (Cluster.isPrimary) Cluster.fork().on("exit", (code) => process.exit(code))
+  else await import("${pathToFileURL(MAIN)}")`
+
+/** Starts a node, one of whose ports another server has on 127.0.0.1. Returns what it says. */
+const start = async (
+  flag: string,
+  host: string,
+  { isWorker = false, platform = "darwin" } = {}
+) => {
+  const [taken, ...free] = await freePorts(4)
+  const other = createServer((socket) => socket.destroy()).listen(taken, "127.0.0.1")
+  onTestFinished(() => void other.close())
+  await once(other, "listening")
+  const folder = temporaryFolder()
+  const [preload, worker] = [join(folder, "system.mjs"), join(folder, "worker.mjs")]
+  writeFileSync(preload, imitation(platform, taken!))
+  writeFileSync(worker, WORKER)
+  const addresses = ["--bind", "--redis", "--http"].flatMap((each, at) => [
+    each,
+    each === flag ? `${host}:${taken}` : `127.0.0.1:${free[at]}`
+  ])
+  const peers = `n1=127.0.0.1:${free[0]}`
+  const program = new Program(
+    ["--id", "n1", "--peers", peers, "--data", "data", "--protected-mode", "no", ...addresses],
+    {
+      script: isWorker ? worker : MAIN,
+      workingFolder: folder,
+      environment: { NODE_OPTIONS: `--import ${pathToFileURL(preload)}` }
+    }
+  )
+  const [line] = await program.said(/ready for Redis clients|raftcache: .*\n/)
+  return line.replace(String(taken), "TAKEN").replace(/\d{5}/g, "FREE")
+}
+
+describe.skipIf(process.platform === "win32")("a port that another server uses", () => {
+  it.each([
+    ["--redis", "127.0.0.1", /port TAKEN of 127.0.0.1 is already in use.*for Redis clients/],
+    ["--redis", "0.0.0.0", /port TAKEN of 0.0.0.0 is already in use/],
+    ["--bind", "127.0.0.1", /other nodes on 127.0.0.1:TAKEN: another process uses this address/],
+    ["--http", "127.0.0.1", /port TAKEN of 127.0.0.1 is already in use.*give --http another/]
+  ])("ends a node with %s %s, as on Linux", async (flag, host, error) => {
+    expect(await start(flag, host)).toMatch(error)
+  })
+
+  it("is not checked on Linux, where listening fails", async () => {
+    expect(await start("--redis", "127.0.0.1", { platform: "linux" })).toMatch(/^ready/)
+  })
+
+  it("may be the Redis port that workers of node:cluster share, but not a peer port", async () => {
+    expect(await start("--redis", "127.0.0.1", { isWorker: true })).toMatch(/^ready/)
+    expect(await start("--bind", "127.0.0.1", { isWorker: true })).toMatch(/EADDRINUSE/)
+  })
+})
