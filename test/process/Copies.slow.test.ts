@@ -37,6 +37,19 @@ it("the copies do not start, and production survives its next restart", async ()
   expect(await send(await production.agreed(), "GET", "key")).toBe("old")
 })
 
+it("the copy of a cluster of one node starts beside its original", async () => {
+  const [production, staging] = [await Cluster.start({ size: 1 }), await Cluster.make({ size: 1 })]
+  const [[original], [copy]] = [production.nodes as [Node], staging.nodes as [Node]]
+  await send(original, "SET", "key", "old")
+  await production.stop()
+  cpSync(original.folder, copy.folder, { recursive: true })
+  await production.complete()
+  await send(original, "SET", "key", "new")
+  await staging.complete()
+  expect([await send(copy, "GET", "key"), await send(original, "GET", "key")])
+    .toEqual(["old", "new"])
+})
+
 it("a single member that its copy has locked out is replaced", async () => {
   const { production, staging } = await sites()
   const [[n1, n2, n3], copy] = [production.nodes as [Node, Node, Node], staging.nodes[2]!]
