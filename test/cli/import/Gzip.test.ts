@@ -1,8 +1,10 @@
 import { describe, expect, it } from "@effect/vitest"
+import { randomBytes } from "node:crypto"
 import { Readable } from "node:stream"
 import { text } from "node:stream/consumers"
 import { gzipSync } from "node:zlib"
 import * as Gzip from "../../../src/cli/import/Gzip.js"
+import { turn } from "../../Turn.js"
 
 const read = (bytes: Uint8Array): Promise<string> =>
   text(Gzip.unpacked(Readable.from(Array.from(bytes, (byte) => Uint8Array.of(byte)))))
@@ -26,4 +28,17 @@ describe("data that arrives byte by byte", () => {
     "is damaged if the gzip file %s",
     (_, bytes) => expect(read(bytes)).rejects.toSatisfy(({ code }) => Gzip.isDamage(code))
   )
+})
+
+describe("a reader that stops after the first chunk", () => {
+  const long = randomBytes(1 << 20)
+
+  it.each([["plain", long], ["gzipped", gzipSync(long)]])("closes a %s file", async (_, bytes) => {
+    const file = Readable.from([bytes, bytes, bytes])
+    const chunks = Gzip.unpacked(file)
+    await chunks.next()
+    await chunks.return(undefined)
+    await turn()
+    expect(file.destroyed).toBe(true)
+  })
 })
