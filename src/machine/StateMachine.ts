@@ -17,6 +17,7 @@ import * as Isolation from "../live/Isolation.js"
 import * as LeaderWatch from "../live/LeaderWatch.js"
 import * as HeapLimit from "../live/memory/HeapLimit.js"
 import * as NodeOptions from "../live/NodeOptions.js"
+import * as StartProgress from "../live/StartProgress.js"
 import * as TimerAlarm from "../live/TimerAlarm.js"
 import type { ReadMode, Removed, Status } from "../node/Node.js"
 import { Node } from "../node/Node.js"
@@ -156,31 +157,37 @@ export const layer = <Name extends string, State, Command, Answer>(
   options: Options
 ): Layer.Layer<Replicated<Name>, RaftCache.StartError> => {
   const checked = Either.map(validate(options), (valid) => ({ ...valid, machine: machine.name }))
-  const real = Layer.unwrapEffect(Effect.map(checked, (valid) => {
-    const shares = HeapLimit.shares(valid.machineMemoryBytes)
-    const node = (port: Layer.Layer<Port.StateMachine>) => {
-      const run = Layer.scoped(
-        Node,
-        Effect.withScheduler(
-          MachineService.orVersionError(
-            NodeProgram.make({
-              limits: HeapLimit.limits(shares),
-              queueBytes: shares.queueBytes,
-              alarm: TimerAlarm.alarm,
-              afterIo: ImmediateScheduler.nextTurn,
-              ...valid
-            })
-          ),
-          ImmediateScheduler.scheduler
+  const real = Layer.unwrapScoped(
+    Effect.zipWith(checked, StartProgress.begin, (valid, progress) => {
+      const shares = HeapLimit.shares(valid.machineMemoryBytes)
+      const node = (port: Layer.Layer<Port.StateMachine>) => {
+        const run = Layer.scoped(
+          Node,
+          Effect.withScheduler(
+            MachineService.orVersionError(
+              NodeProgram.make({
+                limits: HeapLimit.limits(shares),
+                queueBytes: shares.queueBytes,
+                alarm: TimerAlarm.alarm,
+                afterIo: ImmediateScheduler.nextTurn,
+                ...valid
+              })
+            ),
+            ImmediateScheduler.scheduler
+          )
         )
-      )
-      return Layer.provideMerge(
-        Layer.merge(LeaderWatch.layer(valid.electionTimeoutMillis), Alarms.layerOf()),
-        Layer.provide(run, port)
-      )
-    }
-    return assemble(machine, valid, node, NodePorts.layer(valid))
-  }))
+        return Layer.provideMerge(
+          Layer.mergeAll(
+            LeaderWatch.layer(valid.electionTimeoutMillis),
+            Alarms.layerOf(),
+            progress
+          ),
+          Layer.provide(run, port)
+        )
+      }
+      return assemble(machine, valid, node, NodePorts.layer(valid))
+    })
+  )
   return Simulated.orNode(Effect.tap(checked, NodeOptions.logWarnings), Isolation.layer(real))
 }
 

@@ -1,0 +1,59 @@
+/** Logs the progress of a node that needs long to catch up after its start. */
+import { Effect, Layer } from "effect"
+import type { Scope } from "effect"
+import * as Checkups from "../node/checks/Checkups.js"
+import { Node } from "../node/Node.js"
+import { monotonicNow } from "../service/MonotonicTime.js"
+
+/** The time until the first line, and between two lines. */
+export const INTERVAL_MILLIS = 10_000
+
+/** The last entry that the node knows of. It may not have received that entry yet. */
+const lastKnown = ({ leaderCommit, state }: Node["Type"]): number => {
+  const { log, snapshots: { incoming } } = state()
+  return Math.max(log.last, leaderCommit?.() ?? 0, incoming?.snapshot.id.index ?? 0)
+}
+
+/** Undefined if there is nothing to do. LeaderWatch.ts reports a missing leader. */
+const describe = (node: Node["Type"] | undefined): string | undefined => {
+  if (node === undefined) return "is still starting. A large data folder takes minutes to read"
+  const [{ appliedIndex, leader }, last] = [node.status(), lastKnown(node)]
+  if (leader === undefined || appliedIndex >= last) return undefined
+  const { incoming } = node.state().snapshots
+  const percent = incoming && Math.floor(100 * incoming.received / incoming.snapshot.sizeBytes)
+  return `is still catching up: it has applied ${appliedIndex} of ${last} log entries` +
+    (percent === undefined ? "" : `, and has received ${percent}% of the leader's snapshot`)
+}
+
+const report = (started: () => Node["Type"] | undefined): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    const startMillis = yield* monotonicNow
+    // Under steady writes, a node is always a little behind. So it has caught up when it has
+    // applied what it knew of one poll earlier. A checkup tells it the leader's last entry.
+    let [goal, hadLeader, loggedMillis] = [Infinity, false, 0]
+    for (;;) {
+      yield* Effect.sleep(Checkups.INTERVAL_MILLIS)
+      const [node, millis] = [started(), (yield* monotonicNow) - startMillis]
+      const log = (text: string): Effect.Effect<void> =>
+        Effect.logInfo(`after ${Math.round(millis / 1_000)} s, this node ${text}`)
+      if (node !== undefined) {
+        const { appliedIndex, leader } = node.status()
+        if (appliedIndex >= goal) return loggedMillis > 0 ? yield* log("has caught up") : undefined
+        if (hadLeader) goal = lastKnown(node)
+        hadLeader = leader !== undefined
+      }
+      const text = millis - loggedMillis < INTERVAL_MILLIS ? undefined : describe(node)
+      if (text === undefined) continue
+      loggedMillis = millis
+      yield* log(text)
+    }
+  })
+
+type Attach = Layer.Layer<never, never, Node>
+
+/** Run it before the data folder is opened. Returns the layer that passes it the started node. */
+export const begin: Effect.Effect<Attach, never, Scope.Scope> = Effect.gen(function*() {
+  let started: Node["Type"] | undefined
+  yield* Effect.forkScoped(report(() => started))
+  return Layer.effectDiscard(Effect.map(Node, (node) => started = node))
+})

@@ -1,0 +1,80 @@
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Layer, Logger, TestClock } from "effect"
+import * as StartProgress from "../../src/live/StartProgress.js"
+import { Node } from "../../src/node/Node.js"
+
+/** A follower whose log ends at entry 100. `opened` tells that it has read its data folder. */
+const starting = Effect.gen(function*() {
+  const lines: Array<string> = []
+  const logger = Logger.make(({ message }) => lines.push(String(message)))
+  const attach = yield* Effect.provide(
+    StartProgress.begin,
+    Logger.replace(Logger.defaultLogger, logger)
+  )
+  const is = { leader: "n2" as string | undefined, appliedIndex: 0, leaderCommit: 0 }
+  const snapshots: { incoming?: object } = {}
+  const node = {
+    status: () => is,
+    state: () => ({ log: { last: 100 }, snapshots }),
+    leaderCommit: () => is.leaderCommit
+  } as unknown as Node["Type"]
+  return { is, lines, snapshots, opened: Effect.provideService(Layer.build(attach), Node, node) }
+})
+
+describe("a node that starts", () => {
+  it.scoped("logs its progress every 10 s, until it has caught up", () =>
+    Effect.gen(function*() {
+      const { is, lines, opened, snapshots } = yield* starting
+      yield* TestClock.adjust(StartProgress.INTERVAL_MILLIS - 1)
+      expect(lines).toEqual([])
+      yield* TestClock.adjust(1)
+      yield* opened
+      is.appliedIndex = 40
+      yield* TestClock.adjust("10 seconds")
+      is.leaderCommit = 900
+      snapshots.incoming = { received: 25, snapshot: { id: { index: 800 }, sizeBytes: 50 } }
+      yield* TestClock.adjust("10 seconds")
+      is.appliedIndex = 900
+      yield* TestClock.adjust("1 second")
+      is.leaderCommit = 5_000
+      yield* TestClock.adjust("1 minute")
+      expect(lines).toEqual([
+        "after 10 s, this node is still starting. A large data folder takes minutes to read",
+        "after 20 s, this node is still catching up: it has applied 40 of 100 log entries",
+        "after 30 s, this node is still catching up: it has applied 40 of 900 log entries, and " +
+        "has received 50% of the leader's snapshot",
+        "after 31 s, this node has caught up"
+      ])
+    }))
+
+  it.scoped("has not caught up before the leader has reported its last entry", () =>
+    Effect.gen(function*() {
+      const { is, lines, opened } = yield* starting
+      yield* opened
+      is.appliedIndex = 100
+      yield* TestClock.adjust("1 second")
+      is.leaderCommit = 900
+      yield* TestClock.adjust("9 seconds")
+      expect(lines).toEqual([expect.stringContaining("100 of 900")])
+    }))
+
+  it.scoped("logs nothing if it is only a moment behind steady writes", () =>
+    Effect.gen(function*() {
+      const { is, lines, opened } = yield* starting
+      yield* opened
+      for (let second = 0; second < 30; second++) {
+        is.appliedIndex = (is.leaderCommit += 1_000) - 10
+        yield* TestClock.adjust("1 second")
+      }
+      expect(lines).toEqual([])
+    }))
+
+  it.scoped("leaves a missing leader to the warnings about that", () =>
+    Effect.gen(function*() {
+      const { is, lines, opened } = yield* starting
+      is.leader = undefined
+      yield* opened
+      yield* TestClock.adjust("1 minute")
+      expect(lines).toEqual([])
+    }))
+})
