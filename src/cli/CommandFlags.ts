@@ -7,7 +7,7 @@ import { availableParallelism } from "node:os"
 import * as Flag from "../live/options/Flag.js"
 import * as Kinds from "../live/options/OptionKinds.js"
 import * as OptionTable from "../live/options/OptionTable.js"
-import { toNumber } from "../live/options/Quantities.js"
+import { toMillis, toNumber } from "../live/options/Quantities.js"
 import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
 import * as RedisUrl from "../live/tls/RedisUrl.js"
 import * as TlsOptions from "../live/tls/TlsOptions.js"
@@ -139,8 +139,17 @@ export const operate = {
   users: file
 } satisfies Flags.Table
 
+/** A plain number is milliseconds, as in all flags. But `--wait 30` is meant as seconds. */
+const toWaitMillis = (text: string): number =>
+  /^[1-9]\d{0,2}$/.test(text) || toMillis(text) < 0 ? NaN : toMillis(text)
+
 export const doctor = {
   ...operate,
+  wait: {
+    ...Flag.quantity("DURATION", "a time with its unit, such as 30s,", toWaitMillis),
+    warnsOfVariable: true,
+    help: "wait so long, such as 30s, for the cluster to become healthy"
+  },
   compare: { ...Flag.toggle, help: "first compare the data of all members, and wait for that" }
 } satisfies Flags.Table
 

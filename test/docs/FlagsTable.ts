@@ -32,7 +32,7 @@ const tableOf = (parts: Readonly<Record<string, Flags.Table>>): string =>
 
 const others = {
   "status, members, transfer, snapshot, backup, export, reset-time, doctor": operate,
-  "doctor, besides these": { compare: doctor.compare },
+  "doctor, besides these": { wait: doctor.wait, compare: doctor.compare },
   restore,
   "import, besides the flags that reach a node": Record.filter(
     importing as Flags.Table,

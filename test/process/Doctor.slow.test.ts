@@ -62,6 +62,31 @@ describe("raftcache doctor", () => {
     assert.strictEqual(json.code, 1)
   })
 
+  it("waits until the cluster is healthy, and prints only the last result", async () => {
+    const cluster = await Cluster.make({ parents: roomy() })
+    const [n1, n2] = cluster.nodes as [Node, Node]
+    const at = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`).join()
+    const waiting = new Program(["doctor", "--at", at, "--wait", "10m", "--json"])
+    await Promise.all([n1.start(), n2.start()])
+    await cluster.agreed([n1, n2])
+    const late = await doctor(n1.redisPort, ["--wait", "1s"])
+    assert.match(late.first, /n3 is down/)
+    assert.deepStrictEqual([late.code, waiting.hasEnded], [1, false])
+
+    await cluster.complete()
+    assert.strictEqual((await waiting.ended).code, 0)
+    assert.isTrue(JSON.parse(waiting.output).healthy)
+  })
+
+  it("does not wait for a password that is wrong, or for a time without a unit", async () => {
+    const environment = { RAFTCACHE_REQUIREPASS: PASSWORD }
+    const [node] = (await Cluster.make({ size: 1, program: { environment } })).nodes
+    await node!.start()
+    const refused = await doctor(node!.redisPort, ["--wait", "1h"], { RAFTCACHE_PASSWORD: "old" })
+    assert.match(refused.first, /^cannot examine the cluster: .*--password-file/)
+    assert.strictEqual((await doctor(node!.redisPort, ["--wait", "30"])).code, 2)
+  })
+
   it("does not call the last node with the data down", async () => {
     const cluster = await Cluster.start()
     const [n1, n2, survivor] = cluster.nodes as [Node, Node, Node]

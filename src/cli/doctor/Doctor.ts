@@ -1,6 +1,7 @@
 /** `raftcache doctor`: says in its first line why there is no leader, or that all is well. */
-import { Data, Effect } from "effect"
+import { Data, Effect, Either, FiberRef, HashSet, Logger } from "effect"
 import type { RedisClientError } from "../../live/RedisClient.js"
+import { monotonicNow } from "../../service/MonotonicTime.js"
 import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
 import * as Target from "../Target.js"
@@ -36,24 +37,58 @@ const textOf = ({ comparison, findings, members, summary }: Diagnosis.Diagnosis)
   ].filter((block) => block !== "").join("\n")
 }
 
-export const run = (
-  argv: ReadonlyArray<string>
-): Effect.Effect<void, Flags.UsageError | Unhealthy> =>
+type Outcome = Either.Either<Diagnosis.Diagnosis, RedisClientError>
+
+const diagnose = (addresses: Target.Addresses, compare: boolean): Effect.Effect<Outcome> =>
   Effect.gen(function*() {
-    const given = yield* Flags.given(argv, CommandFlags.doctor)
-    const { compare, json, ...options } = yield* Flags.read(CommandFlags.doctor, given)
-    const addresses = yield* Target.all(options, given)
     const [at, listed] = yield* Effect.all(
       [Target.choose(addresses), Examination.identify(addresses.length > 1 ? addresses : [])],
       { concurrency: "unbounded" }
     )
     const uncompared = compare ? yield* Comparing.run(at) : undefined
-    const diagnosis = yield* Effect.match(Examination.examine(at, listed), {
-      onSuccess: (members) => Diagnosis.of(members, uncompared, listed),
-      onFailure: unexamined
-    })
+    const examined = yield* Effect.either(Examination.examine(at, listed))
+    return Either.map(examined, (members) => Diagnosis.of(members, uncompared, listed))
+  })
+
+const problemsOf = ({ findings }: Diagnosis.Diagnosis): number =>
+  findings.filter(({ severity }) => severity === "problem").length
+
+/** No waiting corrects a password or a permission. */
+const endsWait = (outcome: Outcome): boolean =>
+  Either.isRight(outcome)
+    ? problemsOf(outcome.right) === 0
+    : ["NoPassword", "WrongPassword", "Forbidden"].includes(outcome.left.reply ?? "")
+
+const POLL_MILLIS = 250
+
+/** Repeats the examination. Only the last one's warnings are logged. */
+const awaitHealth = (addresses: Target.Addresses, millis: number): Effect.Effect<Outcome> =>
+  Effect.gen(function*() {
+    const untilMillis = (yield* monotonicNow) + millis
+    for (;;) {
+      const warnings: Array<string> = []
+      const loggers = HashSet.make(Logger.make(({ message }) => warnings.push(String(message))))
+      const quiet = Effect.locally(diagnose(addresses, false), FiberRef.currentLoggers, loggers)
+      const outcome = yield* quiet
+      if (endsWait(outcome) || (yield* monotonicNow) >= untilMillis) {
+        return yield* Effect.as(Effect.forEach(warnings, (it) => Effect.logWarning(it)), outcome)
+      }
+      yield* Effect.sleep(POLL_MILLIS)
+    }
+  })
+
+export const run = (
+  argv: ReadonlyArray<string>
+): Effect.Effect<void, Flags.UsageError | Unhealthy> =>
+  Effect.gen(function*() {
+    const given = yield* Flags.given(argv, CommandFlags.doctor)
+    const { compare, json, wait, ...options } = yield* Flags.read(CommandFlags.doctor, given)
+    const addresses = yield* Target.all(options, given)
+    const awaited = wait === undefined ? undefined : yield* awaitHealth(addresses, wait)
+    const outcome = awaited === undefined || compare ? yield* diagnose(addresses, compare) : awaited
+    const diagnosis = Either.getOrElse(outcome, unexamined)
     const { comparison, findings, leader = "", members, summary } = diagnosis
-    const count = findings.filter(({ severity }) => severity === "problem").length
+    const count = problemsOf(diagnosis)
     const document = {
       healthy: count === 0,
       summary,
