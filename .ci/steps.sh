@@ -18,7 +18,7 @@ install_programs() {
   local -A package_of=(
     [redis-server]=redis-server [redis-cli]=redis-tools [redis-benchmark]=redis-tools
     [etcd]=etcd-server [etcdctl]=etcd-client [ip]=iproute2 [chromium]=chromium
-    [systemd-analyze]=systemd [prometheus]=prometheus [busybox]=busybox
+    [systemd-analyze]=systemd [prometheus]=prometheus [busybox]=busybox [zsh]=zsh
   )
   local missing=() program service
   for program in "${!package_of[@]}"; do

@@ -14,6 +14,7 @@ const TESTED_WITH = {
   "openssl": "TLS",
   "flock": "locks on file systems without sockets",
   "busybox": "the scripts in deploy under BusyBox",
+  "zsh": "the manual's commands in that shell",
   "chromium": "pages in a browser",
   "prometheus": "scraping by Prometheus",
   "promtool": "the syntax of metrics, and the alerts",
