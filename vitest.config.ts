@@ -62,9 +62,9 @@ export const quick = {
     deps: {
       optimizer: { ssr: { enabled: true, include: ["effect", "@effect/vitest"] } }
     },
-    // Generous: a slow machine is not a defect.
-    testTimeout: 60_000,
-    hookTimeout: 60_000
+    // Generous: a slow machine is not a defect. The first test or hook of a worker loads the node.
+    testTimeout: 180_000,
+    hookTimeout: 180_000
   }
 }
 

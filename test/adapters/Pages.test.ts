@@ -59,6 +59,15 @@ beforeEach(async () => {
   return () => cache.close()
 })
 
+/**
+ * The first handler of a class begins a script that creates the marks. A lookup waits only about a
+ * second behind it, which a busy machine exceeds, and then finds nothing.
+ */
+const started = async (connection: Connection) => {
+  await connection.storeSoon()
+  await cache.delete("after the script", { timeout: "2m" })
+}
+
 const instance = (own = cache) => {
   const options = {
     prefix: "n:",
@@ -68,11 +77,13 @@ const instance = (own = cache) => {
   const connection = new Connection(() => own, options)
   connection.keep()
   const Handler = classOf(connection, internals)
-  const visit = async (path: string, headers = {}) => {
+  const handle = async (headers = {}) => {
     const handler = new Handler({ serverDistDir, _requestHeaders: headers })
-    // On a busy machine, a lookup would give up before the script of the start has ended.
-    await connection.storeSoon()
-    await cache.delete("after the script", { timeout: "1m" })
+    await started(connection)
+    return handler
+  }
+  const visit = async (path: string, headers = {}) => {
+    const handler = await handle(headers)
     const cached = await handler.get(keyOf(path), { kind: "PAGES" })
     const set = (value: Record<string, unknown> | null) =>
       handler.set(keyOf(path), value, { cacheControl: { revalidate: 3_000, expire: undefined } })
@@ -89,7 +100,7 @@ const instance = (own = cache) => {
   }
   const shown = (...paths: Array<string>) =>
     Promise.all(paths.map(async (path) => (await visit(path)).html))
-  return { connection, shown, visit }
+  return { connection, handle, shown, visit }
 }
 
 /** Makes marks that are older than the build. */
@@ -199,8 +210,8 @@ it("a page that is not found is kept briefly", async () => {
 })
 
 it("a render takes no data from before its build", async () => {
-  const { connection } = instance()
-  const handler = new (classOf(connection, internals))({ serverDistDir })
+  const { connection, handle } = instance()
+  const handler = await handle()
   const store = (await connection.storeSoon())!
   await store.lookUp("clock", { claims: "Never" })
   const life = { beganMillis: store.births.now(), freshMillis: HOUR_MILLIS, usableMillis: 0 }
@@ -234,6 +245,7 @@ it("a claim of stale data outlasts the response, because its page is rendered af
     let isReleased = false
     const Handler = classOf(connection, { ...internals, after: () => isReleased = true })
     const handler = new Handler({ serverDistDir, _requestHeaders: {} })
+    await started(connection)
     expect(await handler.get("a", { kind: "FETCH", tags: ["t"] })).toBeNull()
     await handler.set("a", { kind: "FETCH", revalidate: 3_000 }, { fetchCache: true, tags: ["t"] })
     return isReleased

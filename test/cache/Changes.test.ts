@@ -158,8 +158,7 @@ describe("a position", () => {
         const anew = yield* changesAfter(after).pipe(on("new"))
         assert.strictEqual(anew[0], "Reset")
         assert.sameMembers(anew, ["Reset", "a=1", "b=2", "Synced"])
-      }),
-    30_000
+      })
   )
 })
 

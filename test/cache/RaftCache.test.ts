@@ -20,6 +20,7 @@ import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
 import * as RedisServer from "../../src/redis/server/Server.js"
+import { PATIENT } from "../Patient.js"
 import * as Cluster from "../process/Cluster.js"
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory", (it) => {
@@ -256,7 +257,7 @@ describe("an application with a memory limit", () => {
       const peers = `n1=127.0.0.1:${port}`
       const data = join(yield* folder, "n1")
       const built = yield* Layer.build(
-        RaftCache.layer({ id: "n1", peers, data, maxMemoryBytes: 50 })
+        RaftCache.layer({ ...PATIENT, id: "n1", peers, data, maxMemoryBytes: 50 })
       )
       const cache = Context.get(built, RaftCache.RaftCache)
       yield* cache.set("first", "is taken")
@@ -277,7 +278,7 @@ describe("three applications with a cache", () => {
         const peers = ports.map((port, i) => ({ id: `n${i + 1}`, host: "127.0.0.1", port }))
         const start = Effect.forEach(peers, ({ id }) =>
           RedisServer.layer({ host: "127.0.0.1", port: 0 }).pipe(
-            Layer.provideMerge(RaftCache.layer({ id, peers, data: join(data, id) })),
+            Layer.provideMerge(RaftCache.layer({ ...PATIENT, id, peers, data: join(data, id) })),
             Layer.build
           ), { concurrency: "unbounded" })
 
@@ -301,7 +302,6 @@ describe("three applications with a cache", () => {
         const [again] = yield* start
         const cache = Context.get(again!, RaftCache.RaftCache)
         assert.deepStrictEqual(yield* cache.get("from"), Option.some("application 2"))
-      }).pipe(Logger.withMinimumLogLevel(LogLevel.None)),
-    30_000
+      }).pipe(Logger.withMinimumLogLevel(LogLevel.None))
   )
 })

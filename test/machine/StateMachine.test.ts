@@ -2,8 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Schema, TestClock } from "effect"
 import { join } from "node:path"
 import * as StateMachine from "../../src/machine/StateMachine.js"
-import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
+import { PATIENT } from "../Patient.js"
+import { freePorts } from "../process/Cluster.js"
 
 const Add = Schema.Struct({ add: Schema.Int })
 
@@ -92,13 +93,14 @@ describe("a state machine of an application", () => {
   it.scopedLive("is the same on all nodes of a cluster, also after a restart", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
-      const peers: Array<{ id: string; host: string; port: number }> = []
-      for (const id of ["n1", "n2", "n3"]) {
-        peers.push({ id, host: "127.0.0.1", port: yield* freePort })
-      }
+      const ports = yield* Effect.promise(() => freePorts(3))
+      const peers = ports.map((port, at) => ({ id: `n${at + 1}`, host: "127.0.0.1", port }))
       const start = Effect.forEach(
         peers,
-        ({ id }) => Layer.build(StateMachine.layer(Counter, { id, peers, data: join(folder, id) })),
+        ({ id }) =>
+          Layer.build(
+            StateMachine.layer(Counter, { ...PATIENT, id, peers, data: join(folder, id) })
+          ),
         { concurrency: 3 }
       )
       const use = Effect.flatMap(start, ([first, , third]) =>

@@ -1,7 +1,7 @@
 /** Bugs that only waste resources. Every answer stays right, so only counts find them (test/budgets). */
 import type { Mutant } from "./Mutant.js"
 
-const withLoad = (load: string) => ({ file: "budgets/Node.test.ts", name: `with ${load}` })
+const withLoad = (load: string) => ({ file: "budgets/Node.medium.test.ts", name: `with ${load}` })
 
 const DEAD_PEER = {
   file: "budgets/Live.test.ts",

@@ -12,6 +12,9 @@ afterEach(cleanUp)
 /** macOS has only one address for loopback. There, only the ports are translated. */
 const INNER_HOST = process.platform === "darwin" ? "127.0.0.1" : "127.0.0.2"
 
+/** On a busy machine, a shorter timeout would start an election in the middle of a write. */
+const PATIENT = ["--election-timeout", "3000"]
+
 describe("a node behind address translation", () => {
   it("listens on the address of --bind, and is a member with the address of --peers", async () => {
     const ids = ["n1", "n2", "n3"]
@@ -20,12 +23,13 @@ describe("a node behind address translation", () => {
     const folder = temporaryFolder()
     const nodes = ids.map((id, at) => {
       const bind = ["--peers", peers, "--bind", `${INNER_HOST}:${ports[6 + at]}`]
-      return new Node(id, ports[3 + at]!, join(folder, id), bind)
+      return new Node(id, ports[3 + at]!, join(folder, id), [...bind, ...PATIENT])
     })
     await Promise.all(
       ids.map((_, at) => relay(ports[at]!, { host: INNER_HOST, port: ports[6 + at]! }))
     )
     await Promise.all(nodes.map((node) => node.start()))
+    await Promise.all(nodes.map((node) => node.program.said(/serves requests/)))
     const clients = await Promise.all(nodes.map((node) => node.connect()))
     for (const [at, client] of clients.entries()) {
       assert.strictEqual(await client.send("SET", "by", ids[at]!), "OK")

@@ -331,6 +331,9 @@ describe("a burst of misses", () => {
   })
 
   it("is stored whole, and a hit does not wait for it", async () => {
+    // On a busy machine, the cluster would count as slow, and the loads would not be stored.
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] })
+    onTestFinished(() => void vi.useRealTimers())
     let loads = 0
     const { get } = make({ load: () => ++loads })
     await get(-1)

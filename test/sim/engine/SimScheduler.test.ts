@@ -112,7 +112,7 @@ describe("a simulated scheduler", () => {
     assert.throws(() => wake(Effect.void), /fiber #\d+ of n1 was woken from outside the simulation/)
   })
 
-  it("throws if fibers wake each other endlessly", { timeout: 60_000 }, () => {
+  it("throws if fibers wake each other endlessly", () => {
     const { scheduler, tasks } = make()
     const isAtRest = tasks.run(() => {
       const again = (): void => scheduler.scheduleTask(again, 0)
