@@ -10,9 +10,16 @@ import { MAIN, Program } from "./Program.js"
 
 afterEach(cleanUp)
 
+/** Stands for the address of a network card. */
+const LAN = "127.0.0.2"
+
 /** Imitates those systems: listening on the taken port succeeds, although on another port. */
 const imitation = (platform: string, taken: number): string => `
+  import { syncBuiltinESMExports } from "node:module"
   import { Server } from "node:net"
+  import Os from "node:os"
+  Os.networkInterfaces = () => ({ lo0: [{ address: "127.0.0.1" }], en0: [{ address: "${LAN}" }] })
+  syncBuiltinESMExports()
   Object.defineProperty(process, "platform", { value: "${platform}" })
   const { listen } = Server.prototype
   Server.prototype.listen = function(where, ...rest) {
@@ -24,23 +31,23 @@ const WORKER = `
   if (Cluster.isPrimary) Cluster.fork().on("exit", (code) => process.exit(code))
   else await import("${pathToFileURL(MAIN)}")`
 
-/** Starts a node, one of whose ports another server has on 127.0.0.1. Returns what it says. */
+/** Starts a node, one of whose ports another server has. Returns what it says. */
 const start = async (
   flag: string,
   host: string,
-  { isWorker = false, platform = "darwin" } = {}
+  { at = "127.0.0.1", isWorker = false, platform = "darwin" } = {}
 ) => {
   const [taken, ...free] = await freePorts(4)
-  const other = createServer((socket) => socket.destroy()).listen(taken, "127.0.0.1")
+  const other = createServer((socket) => socket.destroy()).listen(taken, at)
   onTestFinished(() => void other.close())
   await once(other, "listening")
   const folder = temporaryFolder()
   const [preload, worker] = [join(folder, "system.mjs"), join(folder, "worker.mjs")]
   writeFileSync(preload, imitation(platform, taken!))
   writeFileSync(worker, WORKER)
-  const addresses = ["--bind", "--redis", "--http"].flatMap((each, at) => [
+  const addresses = ["--bind", "--redis", "--http"].flatMap((each, index) => [
     each,
-    each === flag ? `${host}:${taken}` : `127.0.0.1:${free[at]}`
+    each === flag ? `${host}:${taken}` : `127.0.0.1:${free[index]}`
   ])
   const peers = `n1=127.0.0.1:${free[0]}`
   const program = new Program(
@@ -63,6 +70,11 @@ describe.skipIf(process.platform === "win32")("a port that another server uses",
     ["--http", "127.0.0.1", /port TAKEN of 127.0.0.1 is already in use.*give --http another/]
   ])("ends a node with %s %s, as on Linux", async (flag, host, error) => {
     expect(await start(flag, host)).toMatch(error)
+  })
+
+  it.runIf(process.platform === "linux")("counts only at an address of the node", async () => {
+    expect(await start("--redis", "0.0.0.0", { at: LAN })).toMatch(/EADDRINUSE/)
+    expect(await start("--redis", "127.0.0.1", { at: LAN })).toMatch(/^ready/)
   })
 
   it("is not checked on Linux, where listening fails", async () => {

@@ -5,19 +5,21 @@
  */
 import { Effect } from "effect"
 import Cluster from "node:cluster"
+import { isIPv4 } from "node:net"
+import { networkInterfaces } from "node:os"
 import * as Transport from "../Transport.js"
 
-/** Windows cannot connect to a wildcard address. `::` also takes connections of IPv4. */
-const LOOPBACK_OF: Readonly<Record<string, ReadonlyArray<string>>> = {
-  "0.0.0.0": ["127.0.0.1"],
-  "::": ["127.0.0.1", "::1"]
-}
+/** `::` also takes connections of IPv4. */
+const withoutWildcard = (bound: string): ReadonlyArray<string> =>
+  bound !== "0.0.0.0" && bound !== "::" ? [bound] : Object.values(networkInterfaces())
+    .flatMap((each = []) => each.map(({ address }) => address))
+    .filter((address) => bound === "::" || isIPv4(address))
 
 /** The addresses that a server on `host` would serve. None if this machine cannot listen there. */
 const addressesOf = (host: string): Effect.Effect<ReadonlyArray<string>> =>
   Transport.listen({ host, port: 0, exclusive: true }, (socket) => socket.destroy(), () => {}).pipe(
     Effect.tap(({ close }) => close()),
-    Effect.map(({ address }) => LOOPBACK_OF[address] ?? [address]),
+    Effect.flatMap(({ address }) => Effect.try(() => withoutWildcard(address))),
     Effect.orElseSucceed(() => []),
     Effect.uninterruptible
   )
@@ -29,9 +31,12 @@ export const refuse = (
   Effect.gen(function*() {
     const isShared = Cluster.isWorker && !exclusive
     if (process.platform === "linux" || port === 0 || isShared) return
-    for (const address of yield* addressesOf(host)) {
-      if (!(yield* Transport.isServed({ host: address, port }))) continue
-      const error = new Error(`listen EADDRINUSE: address already in use ${address}:${port}`)
-      return yield* Effect.fail(Object.assign(error, { code: "EADDRINUSE" }))
-    }
+    const isServed = (address: string): Effect.Effect<boolean> =>
+      Transport.isServed({ host: address, port })
+    const [taken] = yield* Effect.filter(yield* addressesOf(host), isServed, {
+      concurrency: "unbounded"
+    })
+    if (taken === undefined) return
+    const error = new Error(`listen EADDRINUSE: address already in use ${taken}:${port}`)
+    return yield* Effect.fail(Object.assign(error, { code: "EADDRINUSE" }))
   })
