@@ -141,7 +141,7 @@ export const operate = {
 
 /** A plain number is milliseconds, as in all flags. But `--wait 30` is meant as seconds. */
 const toWaitMillis = (text: string): number =>
-  /^[1-9]\d{0,2}$/.test(text) || toMillis(text) < 0 ? NaN : toMillis(text)
+  toNumber(text) !== 0 && toNumber(text) < 1_000 ? NaN : toMillis(text)
 
 export const doctor = {
   ...operate,

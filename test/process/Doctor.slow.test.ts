@@ -84,7 +84,9 @@ describe("raftcache doctor", () => {
     await node!.start()
     const refused = await doctor(node!.redisPort, ["--wait", "1h"], { RAFTCACHE_PASSWORD: "old" })
     assert.match(refused.first, /^cannot examine the cluster: .*--password-file/)
-    assert.strictEqual((await doctor(node!.redisPort, ["--wait", "30"])).code, 2)
+    for (const time of ["30", "1.5", "-1s"]) {
+      assert.strictEqual((await doctor(node!.redisPort, [`--wait=${time}`])).code, 2, time)
+    }
   })
 
   it("does not call the last node with the data down", async () => {

@@ -19,6 +19,7 @@ describe.skipIf(!isInstalled("redis-server"))("a command that reaches Redis", ()
     const [file, [port]] = [join(temporaryFolder(), "file"), await freePorts(1)]
     const lines = [
       ..."status,members,members remove n2,transfer,snapshot,reset-time,doctor".split(","),
+      "doctor --wait 1h",
       `backup ${file}`,
       `export ${file}`,
       `import --from 127.0.0.1:${(await startRedis()).port}`

@@ -1,5 +1,6 @@
 /** `raftcache doctor`: says in its first line why there is no leader, or that all is well. */
 import { Data, Effect, Either, FiberRef, HashSet, Logger } from "effect"
+import { NOT_A_NODE } from "../../live/RedisClient.js"
 import type { RedisClientError } from "../../live/RedisClient.js"
 import { monotonicNow } from "../../service/MonotonicTime.js"
 import * as CommandFlags from "../CommandFlags.js"
@@ -53,11 +54,12 @@ const diagnose = (addresses: Target.Addresses, compare: boolean): Effect.Effect<
 const problemsOf = ({ findings }: Diagnosis.Diagnosis): number =>
   findings.filter(({ severity }) => severity === "problem").length
 
-/** No waiting corrects a password or a permission. */
-const endsWait = (outcome: Outcome): boolean =>
+/** No waiting corrects a password, a permission, or another server at the only address. */
+const endsWait = (outcome: Outcome, addresses: Target.Addresses): boolean =>
   Either.isRight(outcome)
     ? problemsOf(outcome.right) === 0
-    : ["NoPassword", "WrongPassword", "Forbidden"].includes(outcome.left.reply ?? "")
+    : ["NoPassword", "WrongPassword", "Forbidden"].includes(outcome.left.reply ?? "") ||
+      (addresses.length === 1 && outcome.left.message.endsWith(NOT_A_NODE))
 
 const POLL_MILLIS = 250
 
@@ -70,7 +72,7 @@ const awaitHealth = (addresses: Target.Addresses, millis: number): Effect.Effect
       const loggers = HashSet.make(Logger.make(({ message }) => warnings.push(String(message))))
       const quiet = Effect.locally(diagnose(addresses, false), FiberRef.currentLoggers, loggers)
       const outcome = yield* quiet
-      if (endsWait(outcome) || (yield* monotonicNow) >= untilMillis) {
+      if (endsWait(outcome, addresses) || (yield* monotonicNow) >= untilMillis) {
         return yield* Effect.as(Effect.forEach(warnings, (it) => Effect.logWarning(it)), outcome)
       }
       yield* Effect.sleep(POLL_MILLIS)
