@@ -16,7 +16,7 @@ const lastKnown = ({ leaderCommit, state }: Node["Type"]): number => {
 
 /** Undefined if there is nothing to do. LeaderWatch.ts reports a missing leader. */
 const describe = (node: Node["Type"] | undefined): string | undefined => {
-  if (node === undefined) return "is still starting. A large data folder takes minutes to read"
+  if (node === undefined) return "is still starting, and has not loaded its data yet"
   const [{ appliedIndex, leader }, last] = [node.status(), lastKnown(node)]
   if (leader === undefined || appliedIndex >= last) return undefined
   const { incoming } = node.state().snapshots
@@ -30,22 +30,28 @@ const report = (started: () => Node["Type"] | undefined): Effect.Effect<void> =>
     const startMillis = yield* monotonicNow
     // Under steady writes, a node is always a little behind. So it has caught up when it has
     // applied what it knew of one poll earlier. A checkup tells it the leader's last entry.
-    let [goal, hadLeader, loggedMillis] = [Infinity, false, 0]
+    let [goal, hadLeader, hasLogged] = [Infinity, false, false]
+    let [polledMillis, dueMillis] = [0, INTERVAL_MILLIS]
     for (;;) {
       yield* Effect.sleep(Checkups.INTERVAL_MILLIS)
       const [node, millis] = [started(), (yield* monotonicNow) - startMillis]
-      const log = (text: string): Effect.Effect<void> =>
-        Effect.logInfo(`after ${Math.round(millis / 1_000)} s, this node ${text}`)
+      const subject = `after ${Math.round(millis / 1_000)} s, this node`
       if (node !== undefined) {
         const { appliedIndex, leader } = node.status()
-        if (appliedIndex >= goal) return loggedMillis > 0 ? yield* log("has caught up") : undefined
-        if (hadLeader) goal = lastKnown(node)
-        hadLeader = leader !== undefined
+        if (appliedIndex >= goal) {
+          return hasLogged ? yield* Effect.logInfo(`${subject} has caught up`) : undefined
+        }
+        if (hadLeader) goal = leader === undefined ? Infinity : lastKnown(node)
+        hadLeader ||= leader !== undefined
+        // The wait for the first leader does not count.
+        if (!hadLeader) dueMillis += millis - polledMillis
       }
-      const text = millis - loggedMillis < INTERVAL_MILLIS ? undefined : describe(node)
+      polledMillis = millis
+      const text = millis < dueMillis ? undefined : describe(node)
       if (text === undefined) continue
-      loggedMillis = millis
-      yield* log(text)
+      hasLogged = true
+      dueMillis = millis + INTERVAL_MILLIS
+      yield* Effect.logWarning(`${subject} ${text}`)
     }
   })
 

@@ -6,7 +6,7 @@ import { Node } from "../../src/node/Node.js"
 /** A follower whose log ends at entry 100. `opened` tells that it has read its data folder. */
 const starting = Effect.gen(function*() {
   const lines: Array<string> = []
-  const logger = Logger.make(({ message }) => lines.push(String(message)))
+  const logger = Logger.make(({ logLevel, message }) => lines.push(`${logLevel.label} ${message}`))
   const attach = yield* Effect.provide(
     StartProgress.begin,
     Logger.replace(Logger.defaultLogger, logger)
@@ -39,11 +39,11 @@ describe("a node that starts", () => {
       is.leaderCommit = 5_000
       yield* TestClock.adjust("1 minute")
       expect(lines).toEqual([
-        "after 10 s, this node is still starting. A large data folder takes minutes to read",
-        "after 20 s, this node is still catching up: it has applied 40 of 100 log entries",
-        "after 30 s, this node is still catching up: it has applied 40 of 900 log entries, and " +
-        "has received 50% of the leader's snapshot",
-        "after 31 s, this node has caught up"
+        "WARN after 10 s, this node is still starting, and has not loaded its data yet",
+        "WARN after 20 s, this node is still catching up: it has applied 40 of 100 log entries",
+        "WARN after 30 s, this node is still catching up: it has applied 40 of 900 log entries, " +
+        "and has received 50% of the leader's snapshot",
+        "INFO after 31 s, this node has caught up"
       ])
     }))
 
@@ -69,12 +69,16 @@ describe("a node that starts", () => {
       expect(lines).toEqual([])
     }))
 
-  it.scoped("leaves a missing leader to the warnings about that", () =>
+  it.scoped("does not count the wait for its first leader", () =>
     Effect.gen(function*() {
       const { is, lines, opened } = yield* starting
       is.leader = undefined
       yield* opened
-      yield* TestClock.adjust("1 minute")
+      yield* TestClock.adjust("30 seconds")
+      is.leader = "n2"
+      yield* TestClock.adjust("9 seconds")
       expect(lines).toEqual([])
+      yield* TestClock.adjust("1 second")
+      expect(lines).toEqual([expect.stringContaining("0 of 100")])
     }))
 })
