@@ -18,7 +18,8 @@ const imitation = (platform: string, taken: number): string => `
   import { syncBuiltinESMExports } from "node:module"
   import { Server } from "node:net"
   import Os from "node:os"
-  Os.networkInterfaces = () => ({ lo0: [{ address: "127.0.0.1" }], en0: [{ address: "${LAN}" }] })
+  Os.networkInterfaces = () =>
+    ({ en0: ["127.0.0.1", "${LAN}"].map((address) => ({ address, family: "IPv4" })) })
   syncBuiltinESMExports()
   Object.defineProperty(process, "platform", { value: "${platform}" })
   const { listen } = Server.prototype

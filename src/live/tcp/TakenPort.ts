@@ -5,15 +5,14 @@
  */
 import { Effect } from "effect"
 import Cluster from "node:cluster"
-import { isIPv4 } from "node:net"
 import { networkInterfaces } from "node:os"
 import * as Transport from "../Transport.js"
 
 /** `::` also takes connections of IPv4. */
 const withoutWildcard = (bound: string): ReadonlyArray<string> =>
   bound !== "0.0.0.0" && bound !== "::" ? [bound] : Object.values(networkInterfaces())
-    .flatMap((each = []) => each.map(({ address }) => address))
-    .filter((address) => bound === "::" || isIPv4(address))
+    .flatMap((each = []) => each.filter(({ family }) => bound === "::" || family === "IPv4"))
+    .map(({ address }) => address)
 
 /** The addresses that a server on `host` would serve. None if this machine cannot listen there. */
 const addressesOf = (host: string): Effect.Effect<ReadonlyArray<string>> =>
