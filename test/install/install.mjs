@@ -66,10 +66,18 @@ const plain = `
     await cache.close()
   })`
 
+/** Below the system's own choices, which an outgoing connection could take first. */
+let nextPort = 30_000 + process.pid % 2_000
+
 const freePort = async () => {
-  const server = Net.createServer().listen(0, "127.0.0.1")
-  await once(server, "listening")
-  const { port } = server.address()
+  const port = nextPort++
+  const server = Net.createServer().listen(port, "127.0.0.1")
+  try {
+    await once(server, "listening")
+  } catch (error) {
+    if (error.code === "EADDRINUSE") return freePort()
+    throw error
+  }
   server.close()
   await once(server, "close")
   return port
