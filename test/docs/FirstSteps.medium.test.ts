@@ -41,15 +41,17 @@ describe.each(["bash", "zsh"] as const)("in %s", (shell) => {
       expect(code).toBe(0)
     })
 
-    it("names the reason if the first port is in use, and the wait ends", async () => {
+    it("shows only the reason if the first port is in use, and the wait ends", async () => {
       const ports = await freePorts(PORTS.length)
       const other = createServer((socket) => socket.destroy()).listen(ports[0], "127.0.0.1")
       onTestFinished(() => void other.close())
       await once(other, "listening")
       const { output } = await start(ports, "1s", "set -- $(echo $NODES); wait $1")
-      expect(output).toMatch(/^raftcache: port \d+ of 127.0.0.1 is already in use/m)
-      expect(output).toMatch(/^cannot examine the cluster/m)
-      expect(output).not.toMatch(/timestamp=|level=/)
+      expect(output.trimEnd().split("\n").toSorted()).toEqual([
+        expect.stringMatching(/^cannot examine the cluster/),
+        "raftcache: found 1 problem",
+        expect.stringMatching(/^raftcache: port \d+ of 127.0.0.1 is already in use/)
+      ])
     })
   })
 })

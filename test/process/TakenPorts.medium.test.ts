@@ -60,7 +60,7 @@ const start = async (
     }
   )
   const [line] = await program.said(/ready for Redis clients|raftcache: .*\n/)
-  return line.replace(String(taken), "TAKEN").replace(/\d{5}/g, "FREE")
+  return line.replace(String(taken), "TAKEN")
 }
 
 describe.skipIf(process.platform === "win32")("a port that another server uses", () => {
