@@ -29,6 +29,7 @@ import * as LeaderOracle from "./LeaderOracle.js"
 import { MemberOracle } from "./MemberOracle.js"
 import * as OrderOracle from "./OrderOracle.js"
 import { PromiseOracle } from "./PromiseOracle.js"
+import * as RankOracle from "./RankOracle.js"
 import { ReadIdOracle } from "./ReadIdOracle.js"
 import { WaiverOracle } from "./reads/WaiverOracle.js"
 import type { Copy } from "./RestoreOracle.js"
@@ -212,7 +213,8 @@ export class Oracles {
   /** Wraps the core of a new process of the node, so that the oracles see each of its steps. */
   watchSteps(node: number, step: typeof Raft.step): typeof Raft.step {
     const waivers = this.#waivers[node] = new WaiverOracle(this.#world)
-    return this.restores.watchSteps(waivers.watch(LeaderOracle.watchReadIndexes(this.#world, step)))
+    const watched = RankOracle.watch(this.#world, LeaderOracle.watchReadIndexes(this.#world, step))
+    return this.restores.watchSteps(waivers.watch(watched))
   }
 
   /** Called when a node has answered a read in the mode `lease` or `local` without its core. */
