@@ -1,29 +1,50 @@
 /**
  * The `raftcache` program. Help and version are printed here, before the commands are loaded.
  */
+import { closeSync } from "node:fs"
 import { join } from "node:path"
+import { isatty } from "node:tty"
 import * as Version from "./live/Version.js"
 
 /** The exit code that a shell reports for a program that was ended by SIGPIPE. */
 const OUTPUT_CLOSED = 141
 
-// Exit without a message when the output is closed, as in `raftcache sim | head`. Other
-// programs are ended by SIGPIPE then, but Node.js ignores that signal.
-process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code !== "EPIPE") throw error
-  process.exit(OUTPUT_CLOSED)
-})
-
 const argv = process.argv.slice(2)
 const asks = (...words: ReadonlyArray<string>): boolean => argv.some((word) => words.includes(word))
 
-if (asks("--help", "-h") || argv[0] === "help") {
+const asksForHelp = asks("--help", "-h") || argv[0] === "help"
+const asksForVersion = asks("--version", "-v")
+
+/** A log that cannot be written, as on a closed terminal or a full disk, must not stop a node. */
+const dropMessage = (): void => {}
+
+/**
+ * Exits without a message when the reader of a result has gone, as in `raftcache sim | head`. Other
+ * programs are ended by SIGPIPE then, but Node.js ignores that signal.
+ */
+const exitIfClosed = (error: NodeJS.ErrnoException): void => {
+  if (error.code !== "EPIPE") throw error
+  process.exit(OUTPUT_CLOSED)
+}
+
+// The output of `dev` is a log, too. A node prints nothing there.
+const isOutputLog = argv[0] === "dev" && !asksForHelp && !asksForVersion
+process.stdout.on("error", isOutputLog ? dropMessage : exitIfClosed)
+process.stderr.on("error", dropMessage)
+
+// At its exit, Node.js restores the mode of each open terminal, and aborts if the terminal is gone.
+const terminals = [0, 1, 2].filter(isatty)
+process.on("exit", () => {
+  for (const handle of terminals) if (!isatty(handle)) closeSync(handle)
+})
+
+if (asksForHelp) {
   const Help = await import("./cli/Help.js")
   const manual = join(import.meta.dirname, "../docs")
   process.stdout.write(
     `${Help.of(argv)}\nThe manual is in ${manual}\n`
   )
-} else if (asks("--version", "-v")) {
+} else if (asksForVersion) {
   process.stdout.write(`${Version.VERSION}\n`)
   // Other programs take -v for "verbose".
   if (argv.length > 1) {

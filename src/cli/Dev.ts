@@ -67,6 +67,8 @@ const warnOfOtherSize = (data: string, nodes: number): Effect.Effect<void> =>
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
+    // A terminal that closes sends SIGHUP, which ends a process without a listener.
+    process.on("SIGHUP", () => {})
     const given = yield* Flags.given(argv, CommandFlags.dev)
     const { data, http, logLevel, memory, nodes, port } = yield* Flags.read(CommandFlags.dev, given)
     if (memory) yield* Flags.warnOfUnused(given, ["data"], "--memory uses no folder")

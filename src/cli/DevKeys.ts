@@ -23,6 +23,8 @@ const keys = Effect.gen(function*() {
     void pressed.unsafeOffer(key.ctrl === true && key.name === "c" ? "q" : text ?? "")
   yield* Effect.acquireRelease(
     Effect.sync(() => {
+      // The cluster outlives its terminal, on which reading and leaving the raw mode then fail.
+      process.stdin.on("error", () => {})
       ReadLine.emitKeypressEvents(process.stdin)
       process.stdin.setRawMode(true)
       process.stdin.on("keypress", listener)

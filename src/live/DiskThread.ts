@@ -78,7 +78,10 @@ const start = Effect.async<Worker, Error>((resume) => {
   const failed = (error: unknown): void => resume(Effect.fail(error as Error))
   try {
     // Pass on no flags and no `NODE_OPTIONS`, which would load the application's tools again.
-    const thread = new Worker(PROGRAM, { eval: true, execArgv: [], env: {}, name: "raftcache log" })
+    const bare = { execArgv: [], env: {} }
+    // The thread prints nothing. A pipe to the application's streams would add listeners to them.
+    const unpiped = { stdout: true, stderr: true }
+    const thread = new Worker(PROGRAM, { eval: true, name: "raftcache log", ...bare, ...unpiped })
     thread.once("error", failed).once("online", () => resume(Effect.succeed(thread)))
   } catch (error) {
     failed(error)

@@ -136,9 +136,9 @@ export class Program {
     return this.ended
   }
 
-  /** Closes the pipe of its standard output, as `head` does when it has read enough. */
-  stopReading(): void {
-    this.#child.stdout?.destroy()
+  /** Closes the pipe of an output, as `head` does when it has read enough. */
+  stopReading(output: "stdout" | "stderr" = "stdout"): void {
+    this.#child[output]?.destroy()
   }
 
   /** Pauses the process until `resume`. Its sockets stay open. */
