@@ -126,12 +126,13 @@ groups:
       - alert: RaftcacheDiskAlmostFull
         expr: >-
           raftcache_disk_free_bytes < 0.1 * raftcache_disk_size_bytes
+          or raftcache_disk_free_inodes < 0.1 * raftcache_disk_inodes
           or increase(raftcache_snapshots_failed_total[10m]) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "The disk of {{ $labels.instance }} is 90% full, or snapshots cannot be written"
+          summary: "The disk of {{ $labels.instance }} has used 90% of its space or inodes, or snapshots cannot be written"
           runbook: docs/operations.md#a-full-disk
 
       # A cache that evicts keys stays at its limit, and refuses nothing. A node with few evictable

@@ -1,7 +1,8 @@
 /**
  * A folder of this machine as a `Disk`, and the node's storage in it. A file stays open from the
- * first write until it is renamed or removed, so that an append to the log and its fdatasync take
- * one system call each. The process has the folder locked while the layer exists (FolderLock.ts).
+ * first write until it is renamed, truncated or removed, so that an append to the log and its
+ * fdatasync take one system call each. The process has the folder locked while the layer exists
+ * (FolderLock.ts).
  *
  * Operations cannot be interrupted: the system would continue them, perhaps after the file was
  * closed and its handle reused for another file.
@@ -20,6 +21,7 @@ import * as BusyFile from "./BusyFile.js"
 import * as DirectRead from "./DirectRead.js"
 import * as DiskThread from "./DiskThread.js"
 import * as FolderLock from "./FolderLock.js"
+import * as LostFile from "./LostFile.js"
 import * as SystemError from "./SystemError.js"
 
 /**
@@ -62,29 +64,17 @@ const make = (
     const log = yield* thread
     const syncDirectory = yield* openDirectory(folder, log)
     const { onHandle, release } = yield* makeHandles(folder, log)
-    // Each sync needs a path, and `Path.join` is slow.
-    const pathOf = (file: string) => folder + Path.sep + file
+    const pathOf = (file: string) => Path.join(folder, file)
     const read = (file: string) =>
       attempt<Uint8Array>("read", file, (done) => readWhole(pathOf(file), done))
-    const append = (file: string, bytes: Uint8Array, done: Done<void>): void =>
-      onHandle(
-        file,
-        done,
-        ({ calls, handle }) =>
-          bytes.length <= COPIED_LIMIT_BYTES
-            ? done(copyAll(handle, bytes))
-            : calls.append(handle, bytes, done),
-        O_WRONLY | O_APPEND | O_CREAT
-      )
+    const append: Append = (file, bytes, done) =>
+      onHandle(file, done, (open) => appendTo(open, bytes, done), O_WRONLY | O_APPEND | O_CREAT)
     const sync = (file: string, done: Done<void>): void =>
       onHandle(
         file,
         done,
-        ({ calls, handle }) =>
-          calls.fdatasync(
-            handle,
-            (error) => done(error ?? errorIfRemoved(handle, pathOf(file)))
-          )
+        (open) =>
+          open.calls.fdatasync(open.handle, (error) => done(error ?? LostFile.errorOf(open)))
       )
     return Disk.of({
       location: folder,
@@ -105,7 +95,10 @@ const make = (
       ...makeAppends(append, sync),
       // By its path, because Windows cannot truncate a file through a handle for appending.
       truncate: (file, size) =>
-        attempt("truncate", file, (done) => FileSystem.truncate(pathOf(file), size, done)),
+        Effect.zipRight(
+          release(file),
+          attempt<void>("truncate", file, (done) => FileSystem.truncate(pathOf(file), size, done))
+        ),
       rename: (from, to) =>
         Effect.zipRight(
           Effect.zipRight(release(from), release(to)),
@@ -156,9 +149,28 @@ const readBootId = (): string | undefined => {
   }
 }
 
-interface OpenFile {
-  readonly handle: number
+interface OpenFile extends LostFile.OpenFile {
   readonly calls: DiskThread.Calls
+}
+
+const appendTo = (open: OpenFile, bytes: Uint8Array, done: Done<void>): void => {
+  const appended: Done<void> = (error) => {
+    if (!error) open.writtenBytes += bytes.length
+    done(error)
+  }
+  if (bytes.length <= COPIED_LIMIT_BYTES) appended(copyAll(open.handle, bytes))
+  else open.calls.append(open.handle, bytes, appended)
+}
+
+/** An idle node has no sync that would find a lost file, and its next start cannot notice it. */
+const reportLoss = (folder: string, open: ReadonlyMap<string, OpenFile>): Effect.Effect<void> => {
+  for (const [file, each] of open) {
+    const error = LostFile.errorOf(each)
+    if (error?.message !== StorageFailure.REPLACED) continue
+    const { message } = StorageFailure.fromDisk(folder)(SystemError.toDisk("sync", file, error))
+    return Effect.logError(message)
+  }
+  return Effect.void
 }
 
 /** The open files of the folder, by name. They are closed with the scope. */
@@ -166,8 +178,19 @@ const makeHandles = (folder: string, log: DiskThread.Calls) =>
   Effect.gen(function*() {
     const handles = yield* Effect.acquireRelease(
       Effect.sync(() => new Map<string, OpenFile>()),
-      (open) => Effect.forEach(open.values(), ({ handle }) => close(handle), { discard: true })
+      (open) =>
+        Effect.zipRight(
+          reportLoss(folder, open),
+          Effect.forEach(open.values(), ({ handle }) => close(handle), { discard: true })
+        )
     )
+
+    const openFile = (file: string, flags: number): OpenFile => {
+      const path = Path.join(folder, file)
+      const handle = FileSystem.openSync(path, flags)
+      const calls = Segment.sequenceOf(file) === undefined ? DiskThread.pool : log
+      return { handle, path, calls, writtenBytes: FileSystem.fstatSync(handle).size }
+    }
 
     /**
      * Runs `run` on the open file, which is first opened for appending if it is not open yet. All
@@ -181,10 +204,7 @@ const makeHandles = (folder: string, log: DiskThread.Calls) =>
     ): void => {
       let open = handles.get(file)
       try {
-        open ??= {
-          handle: FileSystem.openSync(Path.join(folder, file), flags),
-          calls: Segment.sequenceOf(file) === undefined ? DiskThread.pool : log
-        }
+        open ??= openFile(file, flags)
       } catch (error) {
         return done(error as Error)
       }
@@ -327,22 +347,6 @@ const COPIED_LIMIT_BYTES = 256 * 1024
 const copyAll = (handle: number, bytes: Uint8Array): Error | null => {
   try {
     for (let at = 0; at < bytes.length;) at += FileSystem.writeSync(handle, bytes, at)
-    return null
-  } catch (error) {
-    return error as Error
-  }
-}
-
-/**
- * Returns an error if the open file was deleted. Writes to a deleted file succeed, but are lost
- * when it is closed. Some file systems always report a link count of 0, so a file counts as deleted
- * only if its path is gone, too.
- */
-const errorIfRemoved = (handle: number, path: string): Error | null => {
-  try {
-    // Check the path first: it usually exists, and this check is much faster than `fstat`.
-    if (FileSystem.existsSync(path)) return null
-    if (FileSystem.fstatSync(handle).nlink === 0) FileSystem.statSync(path)
     return null
   } catch (error) {
     return error as Error

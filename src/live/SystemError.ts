@@ -1,5 +1,7 @@
 /** Translates error codes of the operating system into the errors of this program. */
 import { Predicate } from "effect"
+import { statfsSync } from "node:fs"
+import { dirname } from "node:path"
 import { DiskError } from "../service/Disk.js"
 
 export const codeOf = (cause: unknown): string | undefined =>
@@ -9,7 +11,23 @@ export const toDisk = (
   operation: DiskError["operation"],
   file: string,
   cause: unknown
-): DiskError => new DiskError({ operation, file, reason: reasonOf(codeOf(cause)), cause })
+): DiskError => {
+  const code = codeOf(cause)
+  // Only a call that names a path can create a file. A lock is a socket in the folder `file`.
+  const { address, path = address && file } = Object(cause)
+  const reason = code === "ENOSPC" && path && lacksInodes(path) ? "NoInodes" : reasonOf(code)
+  return new DiskError({ operation, file, reason, cause })
+}
+
+/** `path` need not exist. A file system without a fixed number of inodes reports 0 of 0. */
+const lacksInodes = (path: string): boolean => {
+  try {
+    const { ffree, files } = statfsSync(path)
+    return files > 0 && ffree === 0
+  } catch {
+    return path !== dirname(path) && lacksInodes(dirname(path))
+  }
+}
 
 const reasonOf = (code: string | undefined): DiskError["reason"] => {
   switch (code) {

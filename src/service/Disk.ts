@@ -21,6 +21,7 @@ export class DiskError extends Data.TaggedError("DiskError")<{
   readonly file: string
   /**
    * - `NoSpace`: the disk or a quota is full.
+   * - `NoInodes`: the disk has space, but can hold no further file.
    * - `ReadOnly`: the folder is read-only, or permissions are missing.
    * - `Locked`: another process uses the folder.
    * - `Unlockable`: the folder cannot be locked against other processes.
@@ -29,6 +30,7 @@ export class DiskError extends Data.TaggedError("DiskError")<{
     | "NotFound"
     | "NotFolder"
     | "NoSpace"
+    | "NoInodes"
     | "ReadOnly"
     | "TooManyFiles"
     | "Locked"

@@ -28,9 +28,10 @@ export const temporaryFolder = (within = tmpdir()): string => {
 /** A folder on a small disk in memory, or the reason why this machine cannot create one. */
 export const temporaryDisk = (
   megabytes: number,
-  folder = temporaryFolder()
+  folder = temporaryFolder(),
+  ...options: ReadonlyArray<string>
 ): { folder: string } | { why: string } => {
-  const words = ["-t", "tmpfs", "-o", `size=${megabytes}m`, "tmpfs", folder]
+  const words = ["-t", "tmpfs", "-o", [`size=${megabytes}m`, ...options].join(), "tmpfs", folder]
   const { error, status, stderr } = spawnSync("mount", words, { encoding: "utf8" })
   if (status !== 0) return { why: error?.message ?? stderr.trim() }
   disks.push(folder)

@@ -20,6 +20,9 @@ type Explain = (failing: Failing) => Pick<StorageError, "message" | "reason">
 /** Why a folder is `Locked`, if no other process is the cause. */
 export const OWN_LOCK = "this process has locked it"
 
+/** Why a file is `NotFound`, although its path exists. */
+export const REPLACED = "it was replaced by a copy"
+
 const failures: Readonly<Record<DiskError["reason"], Explain>> = {
   Locked: ({ folder, why }) => ({
     reason: "Locked",
@@ -56,6 +59,13 @@ const failures: Readonly<Record<DiskError["reason"], Explain>> = {
       "The node stops, because it cannot write its log; nothing it acknowledged is lost. Free " +
       "space or raise the quota, then start it again."
   }),
+  NoInodes: ({ attempt, folder }) => ({
+    reason: "Full",
+    message: `No inodes are left for the data folder ${folder} (${attempt}), so no file can be ` +
+      "created, whatever space is free. The node stops, because it cannot write its log; nothing " +
+      "it acknowledged is lost. Delete files of other programs on that disk (see df -i), then " +
+      "start it again."
+  }),
   ReadOnly: ({ attempt, folder }) => ({
     reason: "ReadOnly",
     message: `The data folder ${folder} cannot be written (${attempt}): it is mounted ` +
@@ -85,45 +95,71 @@ const denied: Explain = ({ folder, why }) => ({
     "without the permission model, or run the nodes as servers and use connect."
 })
 
+const replaced: Explain = ({ attempt, folder }) => ({
+  reason: "Failed",
+  message:
+    `The data folder ${folder}, or a file in it, was replaced by a copy while the node used ` +
+    `it (${attempt}). The copy lacks the writes that came after it was made, so the node stops. ` +
+    "Do not start it from the copy. Put the original folder back, or start a new node in place " +
+    `of this one: ${JoinCommand.replace("ID")}. A single node has no peer that holds those ` +
+    "writes: without the original folder, all writes since the copy was made are missing."
+})
+
 /** The error for a failed disk operation. `folder` is the disk's location. */
 export const fromDisk = (folder: string) => (cause: DiskError): StorageError => {
   const { file, operation, reason } = cause
   const attempt = `${operation} of ${file}`
-  const explain = isDenied(cause.cause) ? denied : failures[reason]
-  const failure = explain({ folder, attempt, why: describe(cause.cause) })
+  const why = describe(cause.cause)
+  const explain = isDenied(cause.cause) ? denied : why === REPLACED ? replaced : failures[reason]
+  const failure = explain({ folder, attempt, why })
   return new StorageError({ ...failure, cause })
 }
+
+/** The causes and remedies of failures that the node outlives. */
+const shortages: Partial<Record<DiskError["reason"], { why: string; advice: string }>> = {
+  NoSpace: { why: "no space is left", advice: "Make room on the disk" },
+  NoInodes: {
+    why: "no inodes are left",
+    advice: "Delete files of other programs on the disk (see df -i)"
+  },
+  TooManyFiles: {
+    why: "the process may open no more files",
+    advice: "Raise the limit (ulimit -n) or lower --max-clients"
+  }
+}
+
+/** The error for a failure that the node outlives. `attempt` includes the cause. */
+const outlived =
+  (tell: (attempt: string, advice: string) => string) => (cause: DiskError): StorageError => {
+    const { file, operation, reason } = cause
+    const { advice, why } = shortages[reason] ??
+      { why: describe(cause.cause), advice: "Look at the system's log" }
+    return new StorageError({
+      reason: reason === "NoSpace" || reason === "NoInodes" ? "Full" : "Failed",
+      message: tell(`${operation} of ${file}: ${why}`, advice),
+      cause
+    })
+  }
 
 /**
  * The error for a snapshot that could not be written. The log is not affected. A failed read of a
  * chunk for a follower also yields this error, which is not logged.
  */
-export const ofSnapshot = (location: string) => (cause: DiskError): StorageError =>
-  new StorageError({
-    reason: cause.reason === "NoSpace" ? "Full" : "Failed",
-    message: `No snapshot could be written to the data folder ${location} (${cause.operation} of ` +
-      `${cause.file}: ` +
-      `${cause.reason === "NoSpace" ? "no space is left" : describe(cause.cause)}). Nothing is ` +
-      "lost, but the log grows until a snapshot succeeds. Make room on the disk, or look at the " +
-      "system's log.",
-    cause
-  })
+export const ofSnapshot = (location: string) =>
+  outlived((attempt, advice) =>
+    `No snapshot could be written to the data folder ${location} (${attempt}). Nothing is lost, ` +
+    `but the log grows until a snapshot succeeds. ${advice}.`
+  )
 
 /**
  * The error for a snapshot from the leader that could not be stored. This node cannot catch up
  * until a snapshot is stored.
  */
-export const ofReceived = (location: string) => (cause: DiskError): StorageError =>
-  new StorageError({
-    reason: cause.reason === "NoSpace" ? "Full" : "Failed",
-    message: (cause.reason === "NoSpace"
-      ? `no space is left in the data folder ${location}. Make room on the disk. `
-      : `the data folder ${location} failed (${cause.operation} of ${cause.file}: ` +
-        `${describe(cause.cause)}). Look at the system's log. `) +
-      "This node stays behind the others until it has stored the leader's snapshot. It tries " +
-      "again by itself",
-    cause
-  })
+export const ofReceived = (location: string) =>
+  outlived((attempt, advice) =>
+    `the data folder ${location} failed (${attempt}). ${advice}. This node stays behind the ` +
+    "others until it has stored the leader's snapshot. It tries again by itself"
+  )
 
 /** The error for a snapshot that is not what the leader has described. */
 export const arrivedDamaged = (why: string): StorageError =>
@@ -134,14 +170,11 @@ export const arrivedDamaged = (why: string): StorageError =>
   })
 
 /** The error if the file of known peers (KnownPeers.ts) could not be written. */
-export const ofPeers = (location: string) => (cause: DiskError): StorageError =>
-  new StorageError({
-    reason: cause.reason === "NoSpace" ? "Full" : "Failed",
-    message: `the list of known peers in the data folder ${location} could not be written ` +
-      `(${cause.operation} of ${cause.file}: ${describe(cause.cause)}). Make room on the disk, ` +
-      "or look at the system's log",
-    cause
-  })
+export const ofPeers = (location: string) =>
+  outlived((attempt, advice) =>
+    `the list of known peers in the data folder ${location} could not be written (${attempt}). ` +
+    advice
+  )
 
 /**
  * The error for a damaged folder. `where` names the file and, if known, the byte at which the

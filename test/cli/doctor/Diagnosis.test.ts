@@ -143,6 +143,8 @@ describe("with a leader, the diagnosis", () => {
 
   it.each<[string, Report["info"], Report["info"]]>([
     ["problem disk", { disk_free_bytes: "9", disk_size_bytes: "100" }, { disk_free_bytes: "10" }],
+    ["problem disk", { disk_free_inodes: "9", disk_inodes: "100" }, { disk_free_inodes: "10" }],
+    ["problem disk", { disk_free_inodes: "0", disk_inodes: "40" }, { disk_inodes: "0" }],
     ["problem memory", limited, { maxmemory: "0" }],
     ["problem memory", limited, { maxmemory_policy: "allkeys-lru" }],
     ["problem memory", { ...limited, maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" }, {
@@ -199,6 +201,7 @@ describe("with a leader, the diagnosis", () => {
     assert.include(rules, `time() < ${MetricChecks.CERTIFICATE_DAYS} * 86400\n`)
     assert.include(rules, `lag_entries > ${LAG_ENTRIES} `)
     assert.include(rules, `disk_free_bytes < ${DISK_FREE_SHARE} *`)
+    assert.include(rules, `disk_free_inodes < ${DISK_FREE_SHARE} *`)
     assert.include(rules, `used_bytes > ${MEMORY_SHARE} *`)
     assert.include(rules, `_seconds_bucket[5m])) > ${SLOW_MILLIS / 1_000}\n`)
     assert.include(rules, `changes_total[${ELECTIONS.seconds / 60}m])) > ${ELECTIONS.count}\n`)

@@ -117,6 +117,8 @@ describe("the text for Prometheus", () => {
         .toEqual([
           "disk_free_bytes",
           "disk_size_bytes",
+          "disk_free_inodes",
+          "disk_inodes",
           "slow_member_taken_bytes_per_second",
           "slow_member_written_bytes_per_second",
           "tls_certificate_expiry_timestamp_seconds"

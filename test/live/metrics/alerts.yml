@@ -18,6 +18,10 @@ tests:
       - { series: 'raftcache_event_loop_delay_seconds_bucket{instance="healthy",le="+Inf"}', values: 0+100x30 }
       - { series: 'raftcache_disk_free_bytes{instance="healthy"}', values: 50x30 }
       - { series: 'raftcache_disk_size_bytes{instance="healthy"}', values: 100x30 }
+      - { series: 'raftcache_disk_free_inodes{instance="healthy"}', values: 50x30 }
+      - { series: 'raftcache_disk_inodes{instance="healthy"}', values: 100x30 }
+      - { series: 'raftcache_disk_free_inodes{instance="many files"}', values: 5x30 }
+      - { series: 'raftcache_disk_inodes{instance="many files"}', values: 100x30 }
       - { series: 'raftcache_memory_used_bytes{instance="healthy"}', values: 99x30 }
       - { series: 'raftcache_memory_max_effective_bytes{instance="healthy"}', values: 100x30 }
       - { series: 'raftcache_evicted_keys_total{instance="healthy"}', values: 0+9x30 }
@@ -80,6 +84,7 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples:
+          - { labels: '{instance="many files"}', value: 1 }
           # These two lack raftcache_keys_evictable, like nodes of 0.8.0.
           - { labels: '{instance="sick"}', value: 16 }
           - { labels: '{instance="full"}', value: 1 }

@@ -1,0 +1,51 @@
+/** The free space and inodes on the disk of the data folder. */
+import { statfsSync } from "node:fs"
+import type { StatsFs } from "node:fs"
+import { gauge } from "./Metric.js"
+import type { Row } from "./Metric.js"
+
+interface Source {
+  readonly folder?: string | undefined
+}
+
+/** Undefined if the system does not tell: that must not fail a request for the other metrics. */
+const ofDisk = (read: (disk: StatsFs) => number | undefined) => ({ folder }: Source) => {
+  try {
+    return folder === undefined ? undefined : read(statfsSync(folder))
+  } catch {
+    return undefined
+  }
+}
+
+const diskBytes = (blocks: "bavail" | "blocks") => ofDisk((disk) => disk[blocks] * disk.bsize)
+
+/** A file system without a fixed number of inodes, such as Btrfs, reports 0 of 0. */
+const diskInodes = (count: "ffree" | "files") =>
+  ofDisk((disk) => disk.files > 0 ? disk[count] : undefined)
+
+export const rows: ReadonlyArray<Row<Source>> = [
+  gauge(
+    "disk_free_bytes",
+    "disk_free_bytes",
+    "Free space on the disk of the data folder.",
+    diskBytes("bavail")
+  ),
+  gauge(
+    "disk_size_bytes",
+    "disk_size_bytes",
+    "Size of the disk of the data folder.",
+    diskBytes("blocks")
+  ),
+  gauge(
+    "disk_free_inodes",
+    "disk_free_inodes",
+    "Free inodes on the disk of the data folder. Absent if its file system reports no inodes.",
+    diskInodes("ffree")
+  ),
+  gauge(
+    "disk_inodes",
+    "disk_inodes",
+    "All inodes on the disk of the data folder. Absent if its file system reports none.",
+    diskInodes("files")
+  )
+]

@@ -1,0 +1,21 @@
+import { describe, expect, it } from "@effect/vitest"
+import * as StorageFailure from "../../../src/node/log/StorageFailure.js"
+import { DiskError } from "../../../src/service/Disk.js"
+
+describe.each(["fromDisk", "ofSnapshot", "ofReceived", "ofPeers"] as const)("%s", (name) => {
+  const advice = { space: /Free space|Make room/, inodes: /df -i/, files: /ulimit -n/ }
+
+  it.each(
+    [
+      ["NoSpace", "Full", ["space"]],
+      ["NoInodes", "Full", ["inodes"]],
+      ["TooManyFiles", "Failed", ["files"]],
+      ["Failed", "Failed", []]
+    ] as const
+  )("gives only the advice that helps against %s", (reason, reported, expected) => {
+    const cause = new DiskError({ operation: "append", file: "a", reason, cause: "why" })
+    const error = StorageFailure[name]("data")(cause)
+    const given = Object.entries(advice).filter(([, pattern]) => pattern.test(error.message))
+    expect([error.reason, given.map(([what]) => what)]).toEqual([reported, expected])
+  })
+})
