@@ -50,8 +50,8 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     title: "A transaction that only reads ignores its watched keys",
     application: "redis",
     file: "redis/server/Transaction.ts",
-    find: "isIndependent ? ReadTransaction.requestOf(queue, client) : undefined",
-    replace: "ReadTransaction.requestOf(queue, client)"
+    find: "isIndependent ? ReadTransaction.requestOf(queue, client, recheck) : undefined",
+    replace: "ReadTransaction.requestOf(queue, client, recheck)"
   },
   {
     id: "CR07",

@@ -1,7 +1,8 @@
 /**
  * Checks the requests of a client against the permissions of its user. A request is checked when it
  * is parsed. Because ACL LOAD may change the permissions meanwhile, a transaction is checked again
- * at EXEC, and a read or a local command is checked again when it runs.
+ * at EXEC and before it runs or enters the log. A read or a local command is checked again when it
+ * runs.
  */
 import { wouldListHiddenKeys } from "../../kv/acl/Denials.js"
 import * as Permissions from "../../kv/acl/Permissions.js"

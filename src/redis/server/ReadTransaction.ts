@@ -19,7 +19,8 @@ const EXEC = Latin1.encode("exec")
 /** Returns undefined if the transaction must enter the log. It must not watch any key. */
 export const requestOf = (
   queue: ReadonlyArray<{ readonly command: Runnable; readonly words: Words }>,
-  client: Client
+  client: Client,
+  recheck: Requests.Request["recheck"]
 ): Requests.Request | undefined => {
   if (client.caching?.mode !== undefined || queue.length > CALLS_LIMIT) return undefined
   const withKeys = [EXEC]
@@ -35,5 +36,5 @@ export const requestOf = (
   const runEarly: Read["runEarly"] = (_, __, server) => keepTransaction(calls, client, server)
   const run: Run = (_, out, __, server) => keepTransaction(calls, client, server).give(out)
   const plan = { run, runEarly, reads: Requests.neverStale(client), needsClock, isSlow }
-  return Requests.of("Read", plan, { words: withKeys })
+  return Requests.of("Read", plan, { words: withKeys, recheck })
 }

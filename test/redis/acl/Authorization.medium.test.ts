@@ -1,12 +1,15 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { rmSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
 import * as Pattern from "../../../src/base/bytes/Pattern.js"
 import * as Denials from "../../../src/kv/acl/Denials.js"
 import { PatternList } from "../../../src/kv/acl/PatternList.js"
 import * as KeySlot from "../../../src/redis/state/KeySlot.js"
+import { temporaryFolder } from "../../live/TemporaryFolder.js"
+import * as FakeServer from "../FakeServer.js"
 import { request } from "../RawClient.js"
-import { connect, HASH, PASSWORD, serve } from "./Guarded.js"
+import { connect, HASH, PASSWORD, serve, textOf } from "./Guarded.js"
 
 const APP = "+@all -@dangerous ~app:* &news &app:*"
 
@@ -326,20 +329,51 @@ describe("ACL LOAD", () => {
       expect(yield* admin.ask("KEYS *")).toEqual(["app:2"])
     }))
 
-  it.scopedLive("applies to reads that wait because their client does not read its replies", () =>
-    Effect.gen(function*() {
-      const { admin, load, logIn } = yield* serve({ ann: "" })
-      yield* admin.all("SETRANGE app:long 4000000 x", "SET other secret")
-      const { raw } = yield* logIn("ann")
-      raw.socket.pause()
-      raw.socket.end(request("GET", "app:long").repeat(8) + request("GET", "other"))
-      yield* Effect.repeat(admin.ask("CLIENT LIST"), {
-        until: (list) => /cmd=get user=ann/.test(String(list))
+  it.scopedLive.each([
+    ["GET other"],
+    ["MULTI; GET other; EXEC"],
+    ["WATCH app:1; MULTI; GET other; EXEC"],
+    // This transaction enters the log, but only after the reply to WATCH.
+    ["WATCH app:1; UNWATCH; MULTI; GET other; PING; EXEC"]
+  ])(
+    "applies to %s, which waits because its client does not read its replies",
+    ([requests]) =>
+      Effect.gen(function*() {
+        const { admin, load, logIn } = yield* serve({ ann: "" })
+        yield* admin.all("SETRANGE app:long 4000000 x", "SET other secret")
+        const { raw } = yield* logIn("ann")
+        raw.socket.pause()
+        const all = [...Array<string>(8).fill("GET app:long"), ...requests!.split("; ")]
+        raw.socket.end(all.map((line) => request(...line.split(" "))).join(""))
+        yield* Effect.repeat(admin.ask("CLIENT LIST"), {
+          until: (list) => /omem=[1-9].* user=ann/.test(String(list))
+        })
+        yield* load({ ann: APP })
+        raw.socket.resume()
+        expect((yield* Effect.promise(() => raw.ended())).slice(-200)).toContain(NO_KEY)
       })
-      yield* load({ ann: APP })
-      raw.socket.resume()
-      expect((yield* Effect.promise(() => raw.ended())).slice(-100)).toContain(NO_KEY)
-    }))
+  )
+
+  it.scopedLive.each([["GET other"], ["MULTI; GET other; EXEC"]])(
+    "applies to %s, which runs early because a later write is applied",
+    ([requests]) =>
+      Effect.gen(function*() {
+        const usersFile = join(yield* temporaryFolder, "users")
+        writeFileSync(usersFile, textOf({ ann: "" }))
+        const { node, where } = yield* FakeServer.serve({ usersFile })
+        const [admin, ann] = yield* Effect.all([connect(where), connect(where)])
+        yield* admin.all(`AUTH admin ${PASSWORD}`, "SET other secret")
+        yield* ann.ask(`AUTH ann ${PASSWORD}`)
+        const before = node.calls.length
+        node.held = true
+        const replies = yield* Effect.fork(ann.all(...requests!.split("; "), "SET app:1 1"))
+        const calls = yield* Effect.promise(() => node.called(before + 2))
+        writeFileSync(usersFile, textOf({ ann: APP }))
+        yield* admin.ask("ACL LOAD")
+        calls[before + 1]!.answer()
+        expect((yield* replies).slice(-2)).toEqual([expect.stringContaining(NO_KEY), "OK"])
+      })
+  )
 
   it.scopedLive("keeps the users if the file is wrong, empty or missing", () =>
     Effect.gen(function*() {

@@ -3,9 +3,10 @@
  * every request waits for the reply to the previous one, because here the new limit first goes
  * through the log.
  */
-import { afterAll, assert, beforeAll, beforeEach, describe, it } from "@effect/vitest"
+import { afterAll, assert, beforeAll, beforeEach, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import * as Size from "../../../src/kv/values/Size.js"
+import * as Guarded from "../acl/Guarded.js"
 import * as Conversations from "../conversations/Conversation.js"
 import type { Words } from "../conversations/Conversation.js"
 import * as RedisPair from "../conversations/RedisPair.js"
@@ -78,12 +79,12 @@ describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () 
       ]))
   )
 
-  it("rejects every command after MULTI, and aborts the transaction", () =>
+  it("rejects a command that needs memory after MULTI, and aborts the transaction", () =>
     same({
       protocol: "2",
       turns: [
         ...SMALL.map((line) => ({ client: 0, words: words(line) })),
-        ...lines("get a; multi; get a; set b 1; ping; exec; get b; multi; discard")
+        ...lines("get a; multi; set b 1; incr b; exec; get b; multi; discard")
           .map((line) => ({ client: 1, words: words(line) }))
       ]
     }))
@@ -105,7 +106,7 @@ describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () 
         { client: 1, words: words("config set maxmemory 1") },
         { client: 0, words: words("exec") },
         { client: 1, words: words("get b") },
-        ...lines("multi; get a").map((line) => ({ client: 2, words: words(line) })),
+        ...lines("multi; set b 1").map((line) => ({ client: 2, words: words(line) })),
         { client: 1, words: words("exists b") },
         { client: 2, words: words("exec") }
       ]
@@ -120,6 +121,30 @@ describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () 
     await settle("config set maxmemory-policy allkeys-lru")
     await same(after("set a x", ["object freq a", "object idletime a", "object idletime b"]))
   })
+})
+
+// Redis 7.0 rejects every command after MULTI, so these are the replies of Redis 7.4.
+describe("a transaction in a full cache", () => {
+  const OOM = "OOM command not allowed when used memory > 'maxmemory'."
+  const ABORTED = "EXECABORT Transaction discarded because of previous errors."
+
+  it.scopedLive.each(
+    [
+      ["get a; exists a", ["QUEUED", "QUEUED", ["1", "1"]]],
+      ["get a; ping", ["QUEUED", "QUEUED", ["1", "PONG"]]],
+      ["expire a 100; del a", ["QUEUED", "QUEUED", ["1", "1"]]],
+      ["get a; set b 1; del a", ["QUEUED", OOM, "QUEUED", ABORTED]]
+    ] as const
+  )("is refused only if a command needs memory: %s", ([calls, replies]) =>
+    Effect.gen(function*() {
+      for (const first of ["ping", "watch a"]) {
+        const { admin } = yield* Guarded.serve({})
+        for (const line of ["set a 1", "config set maxmemory 1"]) yield* admin.ask(line)
+        expect(yield* admin.ask("set b 1")).toBe(OOM)
+        expect((yield* admin.all(first, "multi", ...lines(calls), "exec")).slice(2))
+          .toEqual(replies)
+      }
+    }))
 })
 
 describe("a node whose maxmemory is lowered", () => {
