@@ -148,7 +148,8 @@ const runOne = (session: Session, seed: number, replay: Replay | undefined) =>
     if (expected !== undefined && expected !== summary.violation?.oracle) {
       yield* printNote(
         session,
-        `the replay file was recorded for a violation of ${expected}, which no longer occurs`
+        `the replay file was recorded for a violation of ${expected}, which no longer occurs. ` +
+          "Changed code can give another run, so also run many seeds"
       )
     }
   })
