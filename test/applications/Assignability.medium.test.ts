@@ -18,7 +18,7 @@ import { expect, it, onTestFinished } from "vitest"
 import { checkOut } from "../process/ReleasedProgram.js"
 import { compileIn, withApplication } from "./ApplicationFolder.js"
 
-const RELEASES = ["82c4abb7", "434ff92e"]
+const RELEASES = ["82c4abb7", "434ff92e", "1b1a4129"]
 
 const ofFunction = (type: string) => [type, `Parameters<${type}>`, `Awaited<ReturnType<${type}>>`]
 

@@ -1,7 +1,7 @@
 /**
- * The data folders and the backup of 82c4abb7, whose formats 434ff92e also writes. They have
- * scripts on the large keys of database 1, edits of expired strings, writes that were refused in
- * overload, and values of `cachedCalls`. The keys `s:` were written before a snapshot, which n2
+ * The data folders and the backup of 82c4abb7, whose formats 434ff92e and 1b1a4129 also write. They
+ * have scripts on the large keys of database 1, edits of expired strings, writes that were refused
+ * in overload, and values of `cachedCalls`. The keys `s:` were written before a snapshot, which n2
  * lacks, and `l:` after it. n3 was killed.
  */
 import { afterEach, assert } from "@effect/vitest"

@@ -21,7 +21,8 @@ it.each([
   ["82c4abb7/effect3", ["effect"]],
   ["82c4abb7/effect4", ["effect-4"]],
   ["434ff92e/effect3", ["effect"]],
-  ["434ff92e/effect4", ["effect-4"]]
+  ["434ff92e/effect4", ["effect-4"]],
+  ["1b1a4129", ["effect"]]
 ])("the application %s compiles and runs", async (name, packages) => {
   const ports = await freePorts(2)
   withApplication(["@types/node", ...packages], (folder) => {

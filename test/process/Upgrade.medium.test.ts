@@ -5,4 +5,4 @@ import { testUpgradeFrom } from "./UpgradeWithClients.js"
 
 afterEach(cleanUp)
 
-testUpgradeFrom("434ff92e", { hasSameLevel: true })
+testUpgradeFrom("1b1a4129", { hasSameLevel: true })
