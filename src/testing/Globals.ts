@@ -75,6 +75,7 @@ export const replacer = (
   return () => {
     if (users++ === 0) {
       replaceTime(replace, current)
+      replaceTemporal(replace, current)
       replaceChance(replace, current)
       undo.push(replaceWaits(replace, define))
       // Named imports of Node.js modules see a replacement only after this call.
@@ -123,6 +124,36 @@ const replaceTime = (replace: Replace, current: Current): void => {
         return [Math.floor(passed / BILLION), passed % BILLION]
       }
     }))
+}
+
+type Methods = Readonly<Record<string, (...given: Array<unknown>) => Methods>>
+
+/**
+ * Makes `Temporal.Now` return the time of the simulated `Date`. Its functions are replaced in
+ * place, because a module may have kept the object.
+ */
+const replaceTemporal = (replace: Replace, current: Current): void => {
+  const { Instant, Now = {} } = Reflect.get(globalThis, "Temporal") ?? {}
+  const simulate = (name: string, at: (instant: Methods, ...given: Array<unknown>) => unknown) => {
+    // A polyfill may be frozen. It then takes its time from `Date.now`.
+    if (!Object.getOwnPropertyDescriptor(Now, name)?.configurable) return
+    replace(Now, name, (original) => (...given: Array<unknown>) => {
+      // The real call also refuses wrong arguments.
+      const real = original.apply(Now, given)
+      const millis = current()?.clock.unsafeCurrentTimeMillis()
+      return millis === undefined ? real : at(Instant.fromEpochMilliseconds(millis), ...given)
+    })
+  }
+  simulate("instant", (instant) => instant)
+  // With the flag of older versions, Node.js has `timeZone`, and functions that take a calendar.
+  const zoned = (instant: Methods, zone = Now.timeZoneId?.() ?? Now.timeZone()) =>
+    instant["toZonedDateTimeISO"]!(zone)
+  for (const type of ["ZonedDateTime", "PlainDateTime", "PlainDate", "PlainTime"]) {
+    const name = type[0]!.toLowerCase() + type.slice(1)
+    const convert = (time: Methods) => type === "ZonedDateTime" ? time : time[`to${type}`]!()
+    simulate(`${name}ISO`, (at, zone) => convert(zoned(at, zone)))
+    simulate(name, (at, calendar, zone) => convert(zoned(at, zone)["withCalendar"]!(calendar)))
+  }
 }
 
 const WORDS = 2 ** 32
