@@ -88,7 +88,7 @@ const placesOf = async (given: string): Promise<ReadonlyArray<string>> => {
 /** Fails if the file is known to lack later writes. Returns a warning if it may lack some. */
 export const check = (
   { name, path }: { readonly name: string; readonly path: string },
-  head: Head
+  head: Pick<Head, "isAofBase" | "text">
 ): Effect.Effect<string | undefined, CommandError> =>
   Effect.gen(function*() {
     const refuse = (why: string): CommandError =>

@@ -23,6 +23,12 @@ const MARK_BYTES = 40
 
 const isMark = (bytes: Buffer): boolean => /^[\da-f]+$/.test(bytes.toString("latin1"))
 
+const NEWER = "has a newer version of RDB than Redis 8.8 and Valkey 9.1 write. The import stops " +
+  "if it finds a type or an opcode that it does not know"
+
+const IF_INTACT = "If this file is intact, it uses a feature of its newer version. In that case, " +
+  "load it into the version of Redis or Valkey that wrote it, and import from that server"
+
 /** A database of the file, and its copier or why the cluster does not take it. */
 interface Database {
   readonly copier: Copier | string
@@ -118,7 +124,7 @@ class FileImport {
       })
       const damage = yield* Effect.catchIf(reading, isDamage, Effect.succeed)
       yield* write(batches.end())
-      if (damage !== undefined) return yield* this.#damaged(damage)
+      if (damage !== undefined) return yield* this.#damaged(damage, reader.head)
       const rest = this.#readBytes - reader.offset
       if (rest === 0 || (rest === MARK_BYTES && isMark(tail))) return
       this.#destination.omit(`${rest} bytes after the end of RDB, such as commands of an AOF`)
@@ -128,8 +134,10 @@ class FileImport {
   /** Does nothing after the first write. */
   #checkKind(head: Head): Effect.Effect<void, CommandError> {
     return Effect.gen(this, function*() {
-      const warning = this.#counted === 0 ? yield* Aof.check(this.#file, head) : undefined
+      if (this.#counted > 0) return
+      const warning = yield* Aof.check(this.#file, head)
       if (warning !== undefined) this.#destination.warn(warning)
+      if (head.isNewer) this.#destination.warn(`${this.#file.name} (${head.text}) ${NEWER}`)
     })
   }
 
@@ -142,12 +150,13 @@ class FileImport {
     })
   }
 
-  #damaged({ message }: RdbError): CommandError {
+  #damaged({ message }: RdbError, { isNewer }: Head): CommandError {
     const advice = this.#keys === 0
       ? "No key was imported. Check the file"
       : `${this.#keys} keys were imported before the error, and may be corrupt. Import an ` +
         "intact copy of the file into an empty cluster"
-    return new CommandError({ message: `${this.#file.name}: ${message}. ${advice}` })
+    const more = isNewer ? `. ${IF_INTACT}` : ""
+    return new CommandError({ message: `${this.#file.name}: ${message}. ${advice}${more}` })
   }
 
   /** `count` is the number of the batch, from 1 on. */

@@ -17,7 +17,7 @@ import { CHECKSUM_BYTES, HEADER_BYTES, MAGIC, Opcode, VALKEY_MAGIC, Version } fr
 import { Input, signedAt } from "./Input.js"
 import type { Reading } from "./Input.js"
 import type { Part } from "./Parts.js"
-import { isKnownVersion, readerOf } from "./ValueReader.js"
+import { readerOf } from "./ValueReader.js"
 
 export { RdbError } from "./Input.js"
 
@@ -47,30 +47,32 @@ export type Event =
 /** The first version whose files end with a checksum. */
 const CHECKSUM_VERSION = 5
 
-const HEADER = new RegExp(`^(?:${MAGIC}|${VALKEY_MAGIC})(\\d+)$`)
+const HEADER = new RegExp(`^(${MAGIC}|${VALKEY_MAGIC})(\\d+)$`)
 
 /** The auxiliary fields that are 1 in the base of an AOF: from Redis 7.0 on, and before. */
 const AOF_FIELDS = ["aof-base", "aof-preamble"]
 
 const textOf = (bytes: Uint8Array): string => Latin1.decode(bytes, 0, bytes.length)
 
-const isOpcode = (code: number): boolean =>
-  code >= Opcode.KEY_META || code === Opcode.RAM_LRU || code === Opcode.SLOT_NUMBER
+const isOpcode = (code: number, isValkey: boolean): boolean =>
+  code >= Opcode.KEY_META || (!isValkey && (code === Opcode.RAM_LRU || code === Opcode.SLOT_NUMBER))
 
 /** What the beginning of a file says about its kind. */
 export interface Head {
   /** The first bytes, also if they are not those of RDB. */
   text: string
   isAofBase: boolean
+  /** Whether its version may have types and opcodes that this reader does not know. */
+  isNewer: boolean
 }
 
 export class FileReader {
   /** Complete before the first event. */
-  readonly head: Head = { text: "", isAofBase: false }
+  readonly head: Head = { text: "", isAofBase: false, isNewer: false }
   readonly #input: Input
   readonly #events: Reading<void, Event>
   #isComplete = false
-  #version = 0
+  #isValkey = false
   /** What the records before a key have said about it. */
   #expiresAtMillis: number | undefined
   #omitted: string | undefined
@@ -108,17 +110,16 @@ export class FileReader {
   *#read(): Reading<void, Event> {
     const input: Input = this.#input
     this.head.text = textOf(yield* input.bytes(HEADER_BYTES))
-    const [, digits] = HEADER.exec(this.head.text)
+    const [, magic, digits] = HEADER.exec(this.head.text)
       ?? input.fail(`this is not an RDB file, which begins with ${MAGIC} or ${VALKEY_MAGIC}`)
-    this.#version = Number(digits)
-    if (!isKnownVersion(this.#version)) {
-      input.fail(`version ${this.#version} of RDB is newer than those of Redis 8.8 and Valkey 9.1`)
-    }
+    const version = Number(digits)
+    this.#isValkey = magic === VALKEY_MAGIC
+    this.head.isNewer = version > (this.#isValkey ? Version.VALKEY_9 : Version.REDIS_8_8)
     for (let code = yield* input.byte(); code !== Opcode.END; code = yield* input.byte()) {
       input.refusal = undefined
-      yield* isOpcode(code) ? this.#record(code) : this.#key(code)
+      yield* isOpcode(code, this.#isValkey) ? this.#record(code) : this.#key(code)
     }
-    if (this.#version >= CHECKSUM_VERSION) {
+    if (version >= CHECKSUM_VERSION) {
       const actual = input.checksum()
       const stored = yield* input.bytes(CHECKSUM_BYTES)
       // A server with `rdbchecksum no` writes zeros.
@@ -131,7 +132,7 @@ export class FileReader {
 
   *#key(code: number): Reading<void, Event> {
     const input = this.#input
-    const { read, type } = readerOf(input, code, this.#version)
+    const { read, type } = readerOf(input, code, this.#isValkey)
     const key = yield* input.string()
     if (type !== undefined && input.refusal === undefined) {
       yield { _tag: "Key", key, type, expiresAtMillis: this.#expiresAtMillis }
@@ -160,7 +161,7 @@ export class FileReader {
       case Opcode.MODULE_AUX:
         return yield { _tag: "Skipped", what: yield* skipModule(input) }
       case Opcode.KEY_META:
-        if (this.#version !== Version.VALKEY_9) return this.#omitted = yield* skipKeyMetadata(input)
+        if (!this.#isValkey) return this.#omitted = yield* skipKeyMetadata(input)
         // `VALKEY_SLOT_IMPORT`: the name of the job, and the first and last slot of each range.
         yield* input.string()
         yield* input.repeat(() => this.#skipLengths(2))

@@ -10,7 +10,10 @@
  */
 
 export const MAGIC = "REDIS"
-/** Begins the files from `Version.VALKEY_9` on. */
+/**
+ * Begins the files from `Version.VALKEY_9` on. In these, types and opcodes from 22 to 243 have
+ * Valkey's meanings, not Redis's.
+ */
 export const VALKEY_MAGIC = "VALKEY"
 /** The length of the magic word together with the digits of the version. */
 export const HEADER_BYTES = 9
@@ -25,7 +28,6 @@ export const Version = {
   REDIS_7_4: 12,
   REDIS_8_6: 13,
   REDIS_8_8: 14,
-  /** From here on, types and opcodes from 22 to 243 have Valkey's meanings, not Redis's. */
   VALKEY_9: 80
 } as const
 

@@ -27,6 +27,7 @@ import * as Usage from "../store/Usage.js"
 import { Hash } from "../types/hash/Hash.js"
 import type { Value } from "../values/Value.js"
 import * as Footer from "./Footer.js"
+import { Version } from "./Format.js"
 import { Input, RdbError } from "./Input.js"
 import type { Reading } from "./Input.js"
 import type { Part } from "./Parts.js"
@@ -53,7 +54,9 @@ const open = (payload: Uint8Array): { input: Input; parts: Reading<void, Part> }
   const input = new Input(body.length)
   input.feed(body)
   function* read(): Reading<void, Part> {
-    yield* readerOf(input, yield* input.byte(), Footer.versionOf(payload)).read(input)
+    // A payload has no magic word.
+    const isValkey = Footer.versionOf(payload) === Version.VALKEY_9
+    yield* readerOf(input, yield* input.byte(), isValkey).read(input)
     if (input.offset < body.length) input.fail("more bytes follow the value")
   }
   return { input, parts: read() }

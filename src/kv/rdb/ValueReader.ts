@@ -22,6 +22,7 @@ export interface ValueReader {
   readonly read: (input: Input) => Reading<void, Part>
 }
 
+/** The versions of payloads that RESTORE takes. All replicas must agree on them (ADR 38). */
 export const isKnownVersion = (version: number): boolean =>
   version <= Version.REDIS_8_8 || version === Version.VALKEY_9
 
@@ -246,7 +247,11 @@ const OF_REDIS_FILES: Readers = {
 
 const OF_VALKEY: Readers = { ...COMMON, [Type.VALKEY_HASH_2]: plain(HASH, readValkeyField) }
 
-/** The reader for a `Type` in this version of the format. */
-export const readerOf = (input: Input, type: number, version: number): ValueReader =>
-  (version === Version.VALKEY_9 ? OF_VALKEY : input.isFile ? OF_REDIS_FILES : OF_REDIS)[type] ??
-    input.fail(`${type} is not a known type of value`)
+/** The reader for a `Type`, in Valkey's meaning or in Redis's. */
+export const readerOf = (input: Input, type: number, isValkey: boolean): ValueReader =>
+  (isValkey ? OF_VALKEY : input.isFile ? OF_REDIS_FILES : OF_REDIS)[type] ??
+    input.fail(
+      input.isFile
+        ? `${type} is not a known type or opcode`
+        : `${type} is not a known type of value`
+    )

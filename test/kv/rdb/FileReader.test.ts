@@ -151,16 +151,40 @@ describe("the reader of files", () => {
     )
   })
 
-  it("gives numbers the meanings of Valkey in a file of Valkey", () => {
+  it.each(["VALKEY080", "VALKEY081"])("gives numbers the meanings of Valkey in %s", (header) => {
     const hash = [Type.VALKEY_HASH_2, "h", 2n, "a", "1", long(-1n), "b", "2", long(9n)]
     const slots = [Opcode.SLOT_INFO, 1n, 2n, 3n, Opcode.VALKEY_SLOT_IMPORT, "job", 1n, 5n, 9n]
-    assert.deepStrictEqual(linesOf([slots, hash], "VALKEY080"), [
+    assert.deepStrictEqual(linesOf([slots, hash], header), [
       "Skipped an unfinished import of slots, which may lack keys",
       "Key h hash",
       "Fields a 1 b 2 9",
       "KeyEnd"
     ])
     assert.throws(() => linesOf(hash), RdbError)
+  })
+
+  it.each(["REDIS0015", "REDIS0080"])("gives numbers the meanings of Redis in %s", (header) => {
+    const hash = [Type.HASH_LISTPACK_EX, "h", long(9n), listpack("a", 1, 0, "b", 2, 9)]
+    assert.include(linesOf([Opcode.KEY_META, 0n, hash], header), "Fields a 1 b 2 9")
+  })
+
+  it("tells whether a file is newer than the known ones of its server", () => {
+    const newer = ["REDIS0015", "REDIS0080", "VALKEY081"]
+    for (const header of ["REDIS0014", "VALKEY080", ...newer]) {
+      const reader = new FileReader()
+      assert.deepStrictEqual(eventsOf(fileOf(key, header), 1, reader).map(lineOf), next)
+      assert.strictEqual(reader.head.isNewer, newer.includes(header), header)
+    }
+  })
+
+  it.each<readonly [string, string, number]>([
+    ["a hash template", "REDIS0015", 242],
+    ["a hash with a template", "REDIS0015", 30],
+    ["a path hash", "VALKEY081", 23],
+    ["an opcode of Redis", "VALKEY081", Opcode.RAM_LRU]
+  ])("stops at %s in %s", (_, header, code) => {
+    const message = `at byte 18: ${code} is not a known type or opcode`
+    assert.throws(() => linesOf([key, code, 0n, key], header), RdbError, message)
   })
 
   it("yields a collection in batches, before its end has arrived", () => {
@@ -176,7 +200,6 @@ describe("the reader of files", () => {
     const fails = (file: Uint8Array, message: string) =>
       assert.throws(() => eventsOf(file, 4, new FileReader(file.length)), RdbError, message)
     fails(fileOf([], "*1\r\n$4\r\nP"), "at byte 9: this is not an RDB file")
-    fails(fileOf([], "REDIS0099"), "at byte 9: version 99 of RDB is newer")
     fails(fileOf(key).with(12, 0), "at byte 26: the checksum is wrong")
     fails(fileOf([Type.STRING, "k", 2n ** 50n]), "at byte 21: the data is cut off or damaged")
     fails(fileOf([Type.MODULE_PRE_GA, "k", moduleId]), "a value of the type ReJSON-RL")

@@ -148,7 +148,8 @@ describe("RESTORE", () => {
   })
 
   it("refuses a wrong checksum and a version that it does not know", () => {
-    for (const payload of [text.with(2, 0), text.subarray(-9), payloadOf([0, "v"], 15)]) {
+    const newer = [15, 81].map((version) => payloadOf([0, "v"], version))
+    for (const payload of [text.with(2, 0), text.subarray(-9), ...newer]) {
       const reply = new Restoring().restore("k", payload)
       assert.strictEqual(reply, "ERR DUMP payload version or checksum are wrong")
     }
