@@ -43,6 +43,8 @@ export interface Contents {
   readonly context: Tls.SecureContextOptions
   /** When the first certificate of `certFile` expires, or one that vouches for it there. */
   readonly expiresAtMillis: number
+  /** When the last of these certificates becomes valid. */
+  readonly validFromMillis: number
 }
 
 /** Maximum size of a file. The authorities that an operating system trusts take a fifth of it. */
@@ -108,7 +110,7 @@ const keyOf = (text: string, where: string, passphrase = "") =>
         : `${where} cannot be decrypted. Check \`tls.passphrase\``
   })
 
-/** Returns when the certificate expires. */
+/** Returns the period in which the whole chain is valid. */
 const checkPair = (
   { certFile = "`cert`", keyFile = "`key`", passphrase }: Given,
   cert: string,
@@ -126,7 +128,10 @@ const checkPair = (
       catch: (cause) =>
         `OpenSSL refuses the certificate in ${certFile}: ${(cause as Error).message}`
     })
-    return Math.min(...chain.map(({ validTo }) => Date.parse(validTo)))
+    return {
+      validFromMillis: Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom))),
+      expiresAtMillis: Math.min(...chain.map(({ validTo }) => Date.parse(validTo)))
+    }
   })
 
 export const isUsable = (settings: Tls.SecureContextOptions): boolean =>
@@ -141,7 +146,7 @@ const checkSettings = (settings: Tls.SecureContextOptions): Either.Either<unknow
       "belongs to `pfx`, and that no version is set beside `secureProtocol`"
   })
 
-/** Fails with an error message. Without a certificate, `expiresAtMillis` is `Infinity`. */
+/** Fails with an error message. Without a certificate, the contents are valid at all times. */
 export const read = (files: Given): Effect.Effect<Contents, string> =>
   Effect.gen(function*() {
     const cert = yield* textOf("TLS certificate", files.certFile, files.cert)
@@ -152,14 +157,16 @@ export const read = (files: Given): Effect.Effect<Contents, string> =>
     const settings = Struct.pick(files, ...CONTEXT_SETTINGS) as Tls.SecureContextOptions
     yield* checkSettings(settings)
     const context: Tls.SecureContextOptions = { ...settings, ca, cert, key }
-    if (cert === undefined && key === undefined) return { context, expiresAtMillis: Infinity }
+    if (cert === undefined && key === undefined) {
+      return { context, validFromMillis: -Infinity, expiresAtMillis: Infinity }
+    }
     if (cert === undefined || key === undefined) {
       return yield* Effect.fail(
         "a TLS certificate (--tls-cert, certFile) and its key (--tls-key, keyFile) work only " +
           "together. Give both"
       )
     }
-    return { context, expiresAtMillis: yield* checkPair(files, cert, key) }
+    return { context, ...yield* checkPair(files, cert, key) }
   })
 
 /** Returns each list in the option `crl` by itself, because Node.js reads only one of a text. */

@@ -50,6 +50,20 @@ const hasExpired = ({ expiresAtMillis }: TlsFiles.Contents): boolean =>
 const endOf = ({ expiresAtMillis }: TlsFiles.Contents): string =>
   new Date(expiresAtMillis).toISOString()
 
+const isEarly = ({ validFromMillis }: TlsFiles.Contents): boolean =>
+  validFromMillis > SystemTime.nowMillis()
+
+const startOf = ({ validFromMillis }: TlsFiles.Contents): string =>
+  new Date(validFromMillis).toISOString()
+
+const warnIfEarly = ({ certFile }: ServerTls, contents: TlsFiles.Contents): Effect.Effect<void> =>
+  isEarly(contents)
+    ? Effect.logWarning(
+      `the TLS certificate in ${certFile} is not valid before ${startOf(contents)}, so clients ` +
+        "refuse it until then. Replace the file, or correct this machine's clock"
+    )
+    : Effect.void
+
 export class ClientTls {
   readonly #options: ServerTls
   #inUse: TlsFiles.Contents
@@ -96,6 +110,7 @@ export class ClientTls {
       const version = yield* TlsFiles.versionOf(this.#options)
       if (version === known && !isAsked) return
       yield* this.#replace(listener)
+      // Refused files are read again each time, so a certificate is taken when it becomes valid.
       known = version
     })
     return Effect.forever(Effect.catchAll(look, (problem) => this.#report(problem)))
@@ -108,6 +123,12 @@ export class ClientTls {
       if (!isSame && hasExpired(contents) && !hasExpired(this.#inUse)) {
         return yield* Effect.fail(`${this.#options.certFile} expired at ${endOf(contents)}`)
       }
+      if (isEarly(contents) && !isEarly(this.#inUse) && !hasExpired(this.#inUse)) {
+        return yield* Effect.fail(
+          `${this.#options.certFile} is not valid before ${startOf(contents)}. The node takes it ` +
+            "then, or when the previous certificate expires"
+        )
+      }
       if (isSame && this.#problem === undefined) return
       listener.setSecureContext(contents.context)
       this.#inUse = contents
@@ -115,6 +136,7 @@ export class ClientTls {
       yield* Effect.logInfo(
         `reloaded the TLS files. The certificate is valid until ${endOf(contents)}`
       )
+      yield* warnIfEarly(this.#options, contents)
     })
   }
 
@@ -138,6 +160,7 @@ export const make = (options: ServerTls): Effect.Effect<ClientTls | undefined, s
           "refuse it. Replace the file"
       )
     }
+    yield* warnIfEarly(options, contents)
     yield* logWarnings({ warnings: ClientChecks.warningsOf(options) })
     const checked = yield* Effect.either(withChecks(options, contents))
     if (checked._tag === "Right") return new ClientTls(options, checked.right)
