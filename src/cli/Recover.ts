@@ -4,9 +4,10 @@
  * Without `--force` it changes nothing, and only reports which members still answer and what may be
  * lost.
  */
-import { Data, Effect, Either, Layer, Struct } from "effect"
+import { Data, Effect, Either, Struct } from "effect"
 import * as Path from "node:path"
 import { isVerdict } from "../kv/scripts/Trial.js"
+import * as FolderLock from "../live/FolderLock.js"
 import * as FolderReader from "../live/FolderReader.js"
 import * as NodeDisk from "../live/NodeDisk.js"
 import * as ShellCommand from "../live/ShellCommand.js"
@@ -52,10 +53,14 @@ export const run = (argv: ReadonlyArray<string>) =>
       return yield* new RecoverError({ message: `${from} does not contain the data of a node` })
     }
     yield* Effect.scoped(Effect.gen(function*() {
+      const lock = yield* FolderLock.stateOf(from)
+      if (lock === "Held") return yield* inUse(from)
       // Keep the folder locked until everything is done, so that its node cannot start in the
       // meantime.
-      const source = yield* Effect.provide(Disk, yield* Layer.build(NodeDisk.layer(from)))
+      const isLocked = yield* FolderLock.acquireIfWritable(from)
+      const source = yield* Effect.provide(Disk, FolderReader.layer(from))
       const survivor = yield* Effect.provideService(NewCluster.read, Disk, source)
+      if (!isLocked) yield* requireSilent(from, survivor, lock === "Unknown")
       const self = yield* memberOf(survivor, options.listen)
       const others = yield* probeOthers(survivor)
       const { before, force } = options
@@ -75,6 +80,33 @@ export const run = (argv: ReadonlyArray<string>) =>
       if (!isJson) yield* print(nextSteps(to, created, self))
     })).pipe(Effect.mapError(explainErrors(from)))
   })
+
+const inUse = (location: string, sign = ""): RecoverError =>
+  new RecoverError({
+    message: `the data folder ${location} is in use: its node still runs${sign}. Stop it, then ` +
+      "run this command again"
+  })
+
+/**
+ * Fails if the folder's own node answers. The lock of a running node cannot be seen through every
+ * mount, such as an overlay, and another user cannot test it.
+ */
+const requireSilent = (
+  location: string,
+  { configuration, folder }: NewCluster.Survivor,
+  hasUnknownLock: boolean
+): Effect.Effect<void, RecoverError> => {
+  const address = configuration.addresses[folder.nodeId] ?? ""
+  return Effect.flatMap(TcpProbe.probe(folder, folder.nodeId, address), (failure) => {
+    if (failure === undefined) return inUse(location, ` at ${address}`)
+    if (!hasUnknownLock || failure.includes("ECONNREFUSED")) return Effect.void
+    return new RecoverError({
+      message: `the node of ${location} may still run: this user may not test its lock, and ` +
+        `${address} cannot be reached (${failure}). Run this command as root, or stop the node ` +
+        "and recover from a copy of the folder's regular files"
+    })
+  })
+}
 
 /** The only member of the new cluster. It keeps its address unless `--listen` names another one. */
 const memberOf = (
@@ -241,11 +273,13 @@ const explainErrors = (location: string) =>
 ): Exclude<E, DiskError> | StorageError | RecoverError => {
   if (error._tag !== "DiskError") return error as Exclude<E, DiskError> | StorageError
   const failure = error as DiskError
-  return failure.reason === "Locked"
-    ? new RecoverError({
-      message:
-        `the data folder ${location} is in use: its node still runs. Stop it, then run this ` +
-        "command again"
+  if (failure.reason === "ReadOnly" && failure.operation === "read") {
+    const why = StorageFailure.describe(failure.cause)
+    return new RecoverError({
+      message: `a file cannot be read (${why}). Run this command as a user who may read it`
     })
+  }
+  return failure.reason === "Locked"
+    ? inUse(location)
     : StorageFailure.fromDisk(location)(failure)
 }

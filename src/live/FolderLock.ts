@@ -138,16 +138,53 @@ const unlockable = (
   })
 }
 
-/** Whether a process has locked the folder. Does not change the folder. */
-export const isHeld = (folder: string): Effect.Effect<boolean, DiskError> =>
+/** Like `acquire`, but returns false if the folder is read-only or too full to take a lock. */
+export const acquireIfWritable = (folder: string): Effect.Effect<boolean, DiskError, Scope.Scope> =>
+  attempt(folder, () => FileSystem.access(folder, FileSystem.constants.W_OK)).pipe(
+    Effect.zipRight(Effect.as(acquire(folder), true)),
+    Effect.catchIf(
+      ({ reason }) => reason === "ReadOnly" || reason === "NoSpace",
+      () => Effect.succeed(false)
+    )
+  )
+
+/** `Unknown`: there is a socket that this user may not connect to. Does not change the folder. */
+export const stateOf = (folder: string): Effect.Effect<"Held" | "Free" | "Unknown", DiskError> =>
   Effect.gen(function*() {
-    if (isWindows()) return yield* isAlive(yield* pipeOf(folder))
+    if (isWindows()) return (yield* isAlive(yield* pipeOf(folder))) ? "Held" : "Free"
     const location = yield* chooseLocation(folder)
-    for (const other of yield* attempt(folder, () => otherSockets(location, ""))) {
-      if (yield* isAlive(other)) return true
+    const sockets = yield* attempt(folder, () => otherSockets(location, ""))
+    let isUnknown = false
+    for (
+      const other of location.isOutsideFolder
+        ? [...sockets, ...yield* inside(folder)]
+        : sockets
+    ) {
+      if ((yield* connect(other)) === "EACCES") isUnknown = true
+      else if (yield* isAlive(other)) return "Held"
     }
-    return (yield* Effect.scoped(Flock.acquire(folder)))._tag === "Taken"
-  })
+    if ((yield* Flock.acquire(folder))._tag === "Taken") return "Held"
+    return isUnknown ? "Unknown" : "Free"
+  }).pipe(Effect.scoped)
+
+/**
+ * The sockets in a folder with a long path. A node that sees the folder under a short path, as in a
+ * container, puts its socket there. Only Linux has a short path for every open folder.
+ */
+const inside = (folder: string): Effect.Effect<ReadonlyArray<string>, never, Scope.Scope> =>
+  Effect.acquireRelease(
+    attempt(folder, () => FileSystem.open(folder)),
+    (handle) => Effect.promise(() => handle.close())
+  ).pipe(
+    Effect.flatMap(({ fd }) =>
+      attempt(folder, () => otherSockets(within(`/proc/self/fd/${fd}`), ""))
+    ),
+    Effect.orElseSucceed(() => [])
+  )
+
+/** Whether a process may have locked the folder. */
+export const isHeld = (folder: string): Effect.Effect<boolean, DiskError> =>
+  Effect.map(stateOf(folder), (state) => state !== "Free")
 
 /** Where the sockets of a folder are, and the prefix of their names. */
 interface SocketLocation {
@@ -156,6 +193,12 @@ interface SocketLocation {
   readonly isOutsideFolder: boolean
 }
 
+const within = (folder: string): SocketLocation => ({
+  folder,
+  prefix: "lock-",
+  isOutsideFolder: false
+})
+
 /**
  * Returns where the sockets of a folder are: in the folder itself, or in the system's folder for
  * temporary files if the path would be too long for a socket.
@@ -163,9 +206,7 @@ interface SocketLocation {
 const chooseLocation = (folder: string): Effect.Effect<SocketLocation, DiskError> =>
   Effect.map(realPathOf(folder), (real) => {
     const longest = Path.join(real, ".lock-00000000")
-    if (Buffer.byteLength(longest) <= PATH_BYTES_MAX) {
-      return { folder: real, prefix: "lock-", isOutsideFolder: false }
-    }
+    if (Buffer.byteLength(longest) <= PATH_BYTES_MAX) return within(real)
     return { folder: OperatingSystem.tmpdir(), prefix: `${nameOf(real)}-`, isOutsideFolder: true }
   })
 
