@@ -143,7 +143,7 @@ export const acquireIfWritable = (folder: string): Effect.Effect<boolean, DiskEr
   attempt(folder, () => FileSystem.access(folder, FileSystem.constants.W_OK)).pipe(
     Effect.zipRight(Effect.as(acquire(folder), true)),
     Effect.catchIf(
-      ({ reason }) => reason === "ReadOnly" || reason === "NoSpace",
+      ({ reason }) => reason === "ReadOnly" || reason === "NoSpace" || reason === "NoInodes",
       () => Effect.succeed(false)
     )
   )
