@@ -22,6 +22,22 @@ const encoded = new WeakMap<Permissions.Permissions, Uint8Array>([
   [Permissions.ALL, new Uint8Array()]
 ])
 
+const rightsOf = (permissions: Permissions.Permissions): Uint8Array => {
+  const rights = encoded.get(permissions) ?? EncodedRights.encode(permissions, CALLABLE)
+  encoded.set(permissions, rights)
+  return rights
+}
+
+/** Whether the client's scripts have all rights, or the same as with its `earlier` permissions. */
+export const areStillHeld = (
+  earlier: Permissions.Permissions,
+  { permissions }: Client
+): boolean => {
+  const [old, present] = [rightsOf(earlier), rightsOf(permissions)]
+  return permissions === Permissions.ALL ||
+    (old.length === present.length && old.every((byte, at) => byte === present[at]))
+}
+
 export const areNeeded = ({ group, kind }: Runnable): boolean =>
   group === "scripting" && kind === "Write"
 
@@ -40,8 +56,7 @@ export const of = (
   const isUnlimited = permissions === Permissions.ALL && scriptWorkBytes === undefined
   if (isUnlimited && subscriberCounts === undefined) return undefined
   const workBytes = scriptWorkBytes ?? defaultTermsAt(features.level()).workBytes
-  const rights = encoded.get(permissions) ?? EncodedRights.encode(permissions, CALLABLE)
-  encoded.set(permissions, rights)
+  const rights = rightsOf(permissions)
   return rights.length > EncodedRights.LIMIT_BYTES
     ? TOO_LONG
     : { workBytes, rights, subscriberCounts }

@@ -354,6 +354,32 @@ describe("ACL LOAD", () => {
       })
   )
 
+  it.scopedLive.each(
+    [
+      ["changed", APP, /EXECABORT .* have changed while its scripts waited/],
+      ["the same", `${APP} ~other`, /secret/]
+    ] as const
+  )(
+    "discards a waiting script only if its rights are not the same: %s",
+    ([, rules, reply]) =>
+      Effect.gen(function*() {
+        const { admin, load, logIn } = yield* serve({ ann: `${APP} ~other` })
+        yield* admin.all("SETRANGE app:long 4000000 x", "SET other secret")
+        const { raw } = yield* logIn("ann")
+        raw.socket.pause()
+        raw.socket.end(
+          request("GET", "app:long").repeat(8) + request("WATCH", "app:1") + request("MULTI") +
+            request("EVAL", "return redis.call('get', 'other')", "0") + request("EXEC")
+        )
+        yield* Effect.repeat(admin.ask("CLIENT LIST"), {
+          until: (list) => /omem=[1-9].* user=ann/.test(String(list))
+        })
+        yield* load({ ann: rules })
+        raw.socket.resume()
+        expect((yield* Effect.promise(() => raw.ended())).slice(-200)).toMatch(reply)
+      })
+  )
+
   it.scopedLive.each([["GET other"], ["MULTI; GET other; EXEC"]])(
     "applies to %s, which runs early because a later write is applied",
     ([requests]) =>
