@@ -50,7 +50,9 @@ export const run = (argv: ReadonlyArray<string>) =>
     const isJson = given.has("json")
     const [from, to] = [Path.resolve(options.data), Path.resolve(options.to)]
     if (!(yield* FolderReader.holds(from, DataFolder.FILE))) {
-      return yield* new RecoverError({ message: `${from} does not contain the data of a node` })
+      return yield* new RecoverError({
+        message: `${from} does not contain the data of a node, or this user may not read it`
+      })
     }
     yield* Effect.scoped(Effect.gen(function*() {
       const lock = yield* FolderLock.stateOf(from)
@@ -81,9 +83,9 @@ export const run = (argv: ReadonlyArray<string>) =>
     })).pipe(Effect.mapError(explainErrors(from)))
   })
 
-const inUse = (location: string, sign = ""): RecoverError =>
+const inUse = (location: string): RecoverError =>
   new RecoverError({
-    message: `the data folder ${location} is in use: its node still runs${sign}. Stop it, then ` +
+    message: `the data folder ${location} is in use: its node still runs. Stop it, then ` +
       "run this command again"
   })
 
@@ -98,7 +100,13 @@ const requireSilent = (
 ): Effect.Effect<void, RecoverError> => {
   const address = configuration.addresses[folder.nodeId] ?? ""
   return Effect.flatMap(TcpProbe.probe(folder, folder.nodeId, address), (failure) => {
-    if (failure === undefined) return inUse(location, ` at ${address}`)
+    if (failure === undefined) {
+      return new RecoverError({
+        message: `the data folder ${location} may be in use: a node answers at its address ` +
+          `${address}. If that node runs on this folder, stop it. Otherwise copy the folder to a ` +
+          "writable disk, and recover from the copy"
+      })
+    }
     if (!hasUnknownLock || failure.includes("ECONNREFUSED")) return Effect.void
     return new RecoverError({
       message: `the node of ${location} may still run: this user may not test its lock, and ` +

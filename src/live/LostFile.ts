@@ -15,7 +15,7 @@ export interface OpenFile {
 /** Inode numbers have 64 bits. */
 const EXACT = { bigint: true } as const
 
-const replaced = (): Error => Object.assign(new Error(REPLACED), { code: "ENOENT" })
+export const replaced = (): Error => Object.assign(new Error(REPLACED), { code: "ENOENT" })
 
 /** Returns an error if the file was deleted, replaced or overwritten. */
 export const errorOf = ({ handle, path, writtenBytes }: OpenFile): Error | null => {
@@ -41,3 +41,5 @@ export const errorOf = ({ handle, path, writtenBytes }: OpenFile): Error | null 
     return error as Error
   }
 }
+
+export const isReplaced = (file: OpenFile): boolean => errorOf(file)?.message === REPLACED

@@ -164,13 +164,10 @@ const appendTo = (open: OpenFile, bytes: Uint8Array, done: Done<void>): void => 
 
 /** An idle node has no sync that would find a lost file, and its next start cannot notice it. */
 const reportLoss = (folder: string, open: ReadonlyMap<string, OpenFile>): Effect.Effect<void> => {
-  for (const [file, each] of open) {
-    const error = LostFile.errorOf(each)
-    if (error?.message !== StorageFailure.REPLACED) continue
-    const { message } = StorageFailure.fromDisk(folder)(SystemError.toDisk("sync", file, error))
-    return Effect.logError(message)
-  }
-  return Effect.void
+  const [file] = [...open].find(([, each]) => LostFile.isReplaced(each)) ?? []
+  if (file === undefined) return Effect.void
+  const error = SystemError.toDisk("sync", file, LostFile.replaced())
+  return Effect.logError(StorageFailure.fromDisk(folder)(error).message)
 }
 
 /** The open files of the folder, by name. They are closed with the scope. */
@@ -185,10 +182,16 @@ const makeHandles = (folder: string, log: DiskThread.Calls) =>
         )
     )
 
+    let lastSegment = ""
     const openFile = (file: string, flags: number): OpenFile => {
+      // A snapshot or a segment in a copy would be missing from the original folder.
+      const last = handles.get(lastSegment)
+      if (last !== undefined && LostFile.isReplaced(last)) throw LostFile.replaced()
       const path = Path.join(folder, file)
       const handle = FileSystem.openSync(path, flags)
-      const calls = Segment.sequenceOf(file) === undefined ? DiskThread.pool : log
+      const isSegment = Segment.sequenceOf(file) !== undefined
+      if (isSegment) lastSegment = file
+      const calls = isSegment ? log : DiskThread.pool
       return { handle, path, calls, writtenBytes: FileSystem.fstatSync(handle).size }
     }
 
@@ -243,12 +246,16 @@ const makeFolder = (folder: string): Effect.Effect<void, DiskError> =>
       const own = yield* mkdir(folder, { recursive: true, mode: FOLDER_MODE })
       return above ?? own
     })
-    // If a recursive `mkdir` fails with `NotFound`, try a plain one: on a read-only disk, only the
-    // non-recursive call reports the real cause.
+    // If a recursive `mkdir` fails with `NotFound`, try plain ones: on a read-only or full disk,
+    // only the non-recursive call reports the real cause.
+    const plainly = (path: string, mode?: number): Effect.Effect<string, DiskError> =>
+      FileSystem.existsSync(Path.dirname(path)) || path === Path.dirname(path)
+        ? Effect.as(mkdir(path, { mode }), path)
+        : Effect.zipLeft(plainly(Path.dirname(path)), mkdir(path, { mode }))
     const topmost = yield* Effect.catchIf(
       both,
       ({ reason }) => reason === "NotFound",
-      () => Effect.as(mkdir(folder, { mode: FOLDER_MODE }), folder)
+      () => plainly(folder, FOLDER_MODE)
     )
     while (topmost !== undefined && made.length >= topmost.length) {
       made = Path.dirname(made)

@@ -21,7 +21,7 @@ afterEach(() => {
 const report = (ofPath: (stats: any) => object, ofHandle = (_: any): object => ({})) => {
   for (const [name, change] of [["statSync", ofPath], ["fstatSync", ofHandle]] as const) {
     const real: any = FileSystem[name]
-    vi.spyOn(FileSystem, name).mockImplementation((target: unknown, options: any) => {
+    vi.spyOn(FileSystem, name).mockImplementation((target: unknown, options?: any) => {
       const stats = real(target, options)
       return options?.bigint ? Object.assign(stats, change(stats)) : stats
     })

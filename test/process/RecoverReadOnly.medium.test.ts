@@ -60,7 +60,9 @@ describe.runIf(hasNamespaces)("raftcache recover", () => {
   it("takes a read-only mount with a stale lock, but not while its node runs", async () => {
     const node = await survivor()
     const names = ["short", "long".repeat(30)]
-    for (const name of names) await assertEnds(recoverMounted(node.folder, name), 1, /still runs/)
+    for (const name of names) {
+      await assertEnds(recoverMounted(node.folder, name), 1, /still runs|a node answers/)
+    }
     await node.end("SIGKILL")
     for (const name of names) await assertEnds(recoverMounted(node.folder, name), 0, CREATED)
   })
@@ -70,7 +72,7 @@ describe.runIf(hasNamespaces)("raftcache recover", () => {
     const { folder } = node
     chmodFiles(folder, "lock-", 0o500)
     await withoutWrites(folder, async () => {
-      await assertEnds(recover(folder, UNPRIVILEGED), 1, /still runs at 127/)
+      await assertEnds(recover(folder, UNPRIVILEGED), 1, /a node answers at its address 127/)
       await assertEnds(recover(folder, [...UNPRIVILEGED, "-n"]), 1, /may not test its lock/)
       await node.end("SIGKILL")
       await assertEnds(recover(folder, UNPRIVILEGED), 0, CREATED)
@@ -82,7 +84,10 @@ describe.runIf(hasNamespaces)("raftcache recover", () => {
     node.program.pause()
     cpSync(node.folder, view, { recursive: true, filter: (path) => !path.includes("/lock-") })
     node.program.resume()
-    await withoutWrites(view, () => assertEnds(recover(view, UNPRIVILEGED), 1, /still runs at 127/))
+    await withoutWrites(
+      view,
+      () => assertEnds(recover(view, UNPRIVILEGED), 1, /a node answers at its address 127/)
+    )
   })
 
   it("does not ask for write permission if a file cannot be read", async () => {

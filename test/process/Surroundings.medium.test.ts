@@ -120,6 +120,28 @@ describe.skipIf(process.platform === "win32")("a data folder that is replaced by
   })
 })
 
+it.skipIf(process.platform === "win32")(
+  "a replaced folder starts again if it is put back",
+  async () => {
+    const [node] = (await Cluster.start({ size: 1 })).nodes
+    const { folder } = node!
+    const client = await node!.connect()
+    FileSystem.cpSync(folder, `${folder}.copy`, {
+      recursive: true,
+      filter: (path) => !/lock-/.test(path)
+    })
+    await client.send("SET", "key", "after the copy")
+    FileSystem.renameSync(folder, `${folder}.original`)
+    FileSystem.renameSync(`${folder}.copy`, folder)
+    await client.send("RAFT", "SNAPSHOT").catch(() => {})
+    await node!.end("SIGTERM")
+    FileSystem.rmSync(folder, { recursive: true })
+    FileSystem.renameSync(`${folder}.original`, folder)
+    await node!.start()
+    assert.strictEqual(await (await node!.connect()).send("GET", "key"), "after the copy")
+  }
+)
+
 describe("a disk without inodes", () => {
   it("is a problem for doctor, and is named when the node cannot start", async (context) => {
     const disk = temporaryDisk(64, temporaryFolder(), "nr_inodes=40")
@@ -138,6 +160,8 @@ describe("a disk without inodes", () => {
     const refused = node!.launch()
     assert.strictEqual((await refused.ended).code, 1)
     assert.match(refused.output, /No inodes are left for the data folder .* df -i/)
+    const nested = new Program(["dev", "--data", join(disk.folder, "new/dev")])
+    await nested.said(/No inodes are left/)
   })
 
   it("is healthy if its file system reports none", async (context) => {

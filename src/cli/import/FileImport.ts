@@ -26,8 +26,9 @@ const isMark = (bytes: Buffer): boolean => /^[\da-f]+$/.test(bytes.toString("lat
 const NEWER = "has a newer version of RDB than Redis 8.8 and Valkey 9.1 write. The import stops " +
   "if it finds a type or an opcode that it does not know"
 
-const IF_INTACT = "If this file is intact, it uses a feature of its newer version. In that case, " +
-  "load it into the version of Redis or Valkey that wrote it, and import from that server"
+const OF_NEWER =
+  "The file uses a feature of its newer version, unless it is corrupt. Load it into " +
+  "the version of Redis or Valkey that wrote it, and import from that server"
 
 /** A database of the file, and its copier or why the cluster does not take it. */
 interface Database {
@@ -155,8 +156,9 @@ class FileImport {
       ? "No key was imported. Check the file"
       : `${this.#keys} keys were imported before the error, and may be corrupt. Import an ` +
         "intact copy of the file into an empty cluster"
-    const more = isNewer ? `. ${IF_INTACT}` : ""
-    return new CommandError({ message: `${this.#file.name}: ${message}. ${advice}${more}` })
+    const ofNewer = `${this.#keys} keys were imported before the error. ${OF_NEWER}`
+    const rest = isNewer ? ofNewer : advice
+    return new CommandError({ message: `${this.#file.name}: ${message}. ${rest}` })
   }
 
   /** `count` is the number of the batch, from 1 on. */

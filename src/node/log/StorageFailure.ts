@@ -99,7 +99,7 @@ const replaced: Explain = ({ attempt, folder }) => ({
   reason: "Failed",
   message:
     `The data folder ${folder}, or a file in it, was replaced by a copy while the node used ` +
-    `it (${attempt}). The copy lacks the writes that came after it was made, so the node stops. ` +
+    `it (${attempt}). The copy lacks any writes that came after it was made, so the node stops. ` +
     "Do not start it from the copy. Put the original folder back, or start a new node in place " +
     `of this one: ${JoinCommand.replace("ID")}. A single node has no peer that holds those ` +
     "writes: without the original folder, all writes since the copy was made are missing."
