@@ -17,13 +17,16 @@ afterEach(() => {
   syncBuiltinESMExports()
 })
 
+type Stat = (...given: Array<unknown>) => FileSystem.BigIntStats
+type Change = (stats: FileSystem.BigIntStats) => object
+
 /** Changes what the system reports about paths, and about open files. */
-const report = (ofPath: (stats: any) => object, ofHandle = (_: any): object => ({})) => {
+const report = (ofPath: Change, ofHandle: Change = () => ({})) => {
   for (const [name, change] of [["statSync", ofPath], ["fstatSync", ofHandle]] as const) {
-    const real: any = FileSystem[name]
-    vi.spyOn(FileSystem, name).mockImplementation((target: unknown, options?: any) => {
-      const stats = real(target, options)
-      return options?.bigint ? Object.assign(stats, change(stats)) : stats
+    const real = FileSystem[name] as Stat
+    vi.spyOn(FileSystem as unknown as Record<string, Stat>, name).mockImplementation((...given) => {
+      const stats = real(...given)
+      return typeof stats.ino === "bigint" ? Object.assign(stats, change(stats)) : stats
     })
   }
   syncBuiltinESMExports()

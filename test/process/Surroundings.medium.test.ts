@@ -18,7 +18,8 @@ describe.skipIf(process.platform !== "linux")("a log that cannot be written", ()
   const commands = {
     node: (port: number, peer: number) => [
       ...`--id n1 --peers n1=127.0.0.1:${peer} --redis 127.0.0.1:${port}`.split(" "),
-      ...["--data", temporaryFolder()]
+      "--data",
+      temporaryFolder()
     ],
     dev: (port: number) => ["dev", "--memory", "--nodes", "1", "--port", String(port)]
   }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as StorageFailure from "../../../src/node/log/StorageFailure.js"
+import { fromDisk, ofPeers, ofReceived, ofSnapshot } from "../../../src/node/log/StorageFailure.js"
 import { DiskError } from "../../../src/service/Disk.js"
 
-describe.each(["fromDisk", "ofSnapshot", "ofReceived", "ofPeers"] as const)("%s", (name) => {
+describe.each(Object.entries({ fromDisk, ofSnapshot, ofReceived, ofPeers }))("%s", (_, errorOf) => {
   const advice = { space: /Free space|Make room/, inodes: /df -i/, files: /ulimit -n/ }
 
   it.each(
@@ -14,7 +14,7 @@ describe.each(["fromDisk", "ofSnapshot", "ofReceived", "ofPeers"] as const)("%s"
     ] as const
   )("gives only the advice that helps against %s", (reason, reported, expected) => {
     const cause = new DiskError({ operation: "append", file: "a", reason, cause: "why" })
-    const error = StorageFailure[name]("data")(cause)
+    const error = errorOf("data")(cause)
     const given = Object.entries(advice).filter(([, pattern]) => pattern.test(error.message))
     expect([error.reason, given.map(([what]) => what)]).toEqual([reported, expected])
   })
