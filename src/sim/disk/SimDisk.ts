@@ -24,6 +24,8 @@ const HEALED_READ_MICROS = 50
 export class SimDisk {
   /** Whether a read of the log has gone wrong since the process started. The data is intact. */
   hasMisread = false
+  /** How much longer each sync takes than the scenario says. */
+  slowerSyncMicros = 0
   readonly #world: World
   readonly #owner: number
   #medium = MemoryDisk.make()
@@ -338,7 +340,8 @@ export class SimDisk {
     if (this.#isHealed) return HEALED_SYNC_MICROS
     const stall = chooser.chance("disk", disk.stallPerMille) ? this.#micros(disk.stall) : 0
     const stalled = Math.max(0, this.#stalledUntilMicros - nowMicros)
-    return Math.max(1, this.#enqueue(bytes) + this.#micros(disk.sync) + stall, stalled)
+    const micros = this.#enqueue(bytes) + this.#micros(disk.sync) + stall + this.slowerSyncMicros
+    return Math.max(1, micros, stalled)
   }
 
   /**

@@ -54,6 +54,8 @@ export class SimNetwork {
   readonly #onSend: (from: number, to: number, payload: Uint8Array) => void
   readonly #handshakes: SimHandshake.SimHandshake
   sentMessages = 0
+  /** By node: how much longer each message from or to this node takes. */
+  readonly distanceMicros: Array<number> = []
 
   constructor(world: World, onSend: (from: number, to: number, payload: Uint8Array) => void) {
     const { network, nodes } = world.scenario
@@ -392,8 +394,8 @@ export class SimNetwork {
 
   #travel(message: Message): void {
     const { from, to } = message
-    const { chooser, marks, nowMicros } = this.#world
-    const conditions = this.#conditions
+    const [{ chooser, marks, nowMicros }, conditions] = [this.#world, this.#conditions]
+    const distanceMicros = (this.distanceMicros[from] ?? 0) + (this.distanceMicros[to] ?? 0)
     if (this.isCut(from, to)) return this.#record("Lost", message)
     if (chooser.chance("network", conditions.dropPerMille)) {
       marks.hit("message dropped")
@@ -407,7 +409,7 @@ export class SimNetwork {
       marks.hit("message reordered")
       return this.#post(message, this.#late())
     }
-    const arrival = nowMicros + this.#delay()
+    const arrival = nowMicros + this.#delay() + distanceMicros
     this.#connections.send(this.#link(from, to), message, arrival, !conditions.isUnordered)
   }
 

@@ -125,7 +125,7 @@ export interface Cluster {
   readonly digest: () => string
 }
 
-/** What `raftcache/effect4/testing` needs beside `Cluster`. Not for applications. */
+/** What `raftcache/effect4/testing` and raftcache's own tests need. Not for applications. */
 export interface Internals {
   readonly "~raftcache/internals": {
     /** Returns a function that makes the rest of the running code part of the calling process. */
@@ -134,6 +134,14 @@ export interface Internals {
     readonly within: (process: Process, program: Program<unknown>) => Promise<unknown>
     /** Opens the cache or state machine of the calling process's node, without waiting. */
     readonly openNode: () => Promise<unknown>
+    /**
+     * Until the next call for this node, each of its syncs takes `syncMillis` longer, and each
+     * message between it and another node `linkMillis`. Its disk first pauses for `pauseMillis`.
+     */
+    readonly delay?: (
+      node: string,
+      delays: { pauseMillis?: number; syncMillis?: number; linkMillis?: number }
+    ) => Promise<void>
   }
 }
 

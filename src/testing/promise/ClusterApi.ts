@@ -172,7 +172,15 @@ export const make = (run: Run): Cluster & Internals => {
           const ended = (): void => end({ value: undefined })
           return process?.handle === handle ? process.start(program, ended) : ended()
         }),
-      openNode: () => Seam.openNode(run, callerIn(run))
+      openNode: () => Seam.openNode(run, callerIn(run)),
+      delay: (node, { linkMillis = 0, pauseMillis = 0, syncMillis = 0 }) => {
+        const { disk, number } = core.hosts[nodes.indexOf(node)]!
+        return act(run, () => {
+          disk.stalledUntilMicros = core.world.nowMicros + 1_000 * pauseMillis
+          disk.slowerSyncMicros = 1_000 * syncMillis
+          core.network.distanceMicros[number] = 1_000 * linkMillis
+        })
+      }
     }
   }
 }
