@@ -1,0 +1,54 @@
+/** Builds the trees that harm.mjs compares, and runs rows with them in processes. */
+import { execFileSync, fork } from "node:child_process"
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+
+/** Far longer than a run takes, unless it is endless. */
+const RUN_LIMIT_MILLIS = 300_000
+
+const here = import.meta.dirname
+const root = join(here, "../..")
+
+const run = (cwd, command, words, input) =>
+  execFileSync(command, words, { cwd, input, stdio: "pipe", maxBuffer: Infinity })
+
+const build = (tree) => (run(tree, process.execPath, ["scripts/build.mjs"]), tree)
+
+export const ofWorkingTree = () => build(root)
+
+export const installPackages = () => {
+  if (!existsSync(join(here, "node_modules/bullmq"))) run(here, "npm", ["ci"])
+}
+
+/** Builds a commit with the installed packages of the working tree, in a temporary folder. */
+export const ofCommit = (commit) => {
+  const tree = mkdtempSync(join(tmpdir(), "raftcache-harm-"))
+  process.on("exit", () => rmSync(tree, { recursive: true, force: true }))
+  run(tree, "tar", ["-x"], run(root, "git", ["archive", "--end-of-options", commit]))
+  symlinkSync(join(root, "node_modules"), join(tree, "node_modules"), "junction")
+  // Up to 0.10.0, `simulate` cannot delay a chosen disk or link.
+  if (!readFileSync(join(tree, "src/testing/promise/ClusterApi.ts"), "utf8").includes("delay:")) {
+    run(tree, "git", ["apply", join(here, "delays.patch")])
+  }
+  return build(tree)
+}
+
+/** Starts a process for a built tree. Returns a function that resolves to the figures of a run. */
+export const runnerOf = (name, tree) => {
+  const child = fork(join(here, "Run.mjs"), [tree])
+  process.on("exit", () => child.kill("SIGKILL"))
+  let answer = () => {}
+  child.on("message", (message) => answer(message))
+  child.on("exit", (code, signal) => answer({ error: `its process has ended (${signal ?? code})` }))
+  return async (fault, program, seed) => {
+    const timer = setTimeout(() => answer({ error: "it does not end" }), RUN_LIMIT_MILLIS)
+    const { error, figures } = await new Promise((resolve) => {
+      answer = resolve
+      child.send({ fault, program, seed })
+    })
+    clearTimeout(timer)
+    if (error === undefined) return figures
+    throw new Error(`seed ${seed} of "${fault} | ${program}" fails in ${name}: ${error}`)
+  }
+}
