@@ -1,11 +1,12 @@
 /**
  * The built declarations still have all that a release had. `RAFTCACHE_RELEASE=COMMIT` makes this
- * file write the list of a new release, from the build of the checkout.
+ * file add a new release to the list, from the build of the checkout. Each line of the list begins
+ * with the commit of the first release that had its steps.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { effectOf, listOf, missingOf, withDeclarations } from "./Declarations.js"
+import { additionsOf, effectOf, listOf, missingOf, withDeclarations } from "./Declarations.js"
 
 const VERSIONS = [3, 4] as const
 
@@ -20,25 +21,41 @@ const INTERNAL = [
   "raftcache RaftCache validate () <1> watchWrites (0) "
 ]
 
-const fileOf = (commit: string): string => join(import.meta.dirname, commit, "declarations.txt")
+const LIST = join(import.meta.dirname, "declarations.txt")
 
-const linesOf = (commit: string, effect: 3 | 4): ReadonlyArray<string> =>
-  readFileSync(fileOf(commit), "utf8").trim().split("\n").filter((line) =>
-    effectOf(line) === effect
-  )
+const readList = (): ReadonlyArray<string> => readFileSync(LIST, "utf8").trim().split(/\r?\n/)
+
+const linesOf = (effect: 3 | 4): ReadonlyArray<string> =>
+  readList().map((line) => line.slice(line.indexOf(" ") + 1))
+    .filter((line) => effectOf(line) === effect)
 
 const release = process.env["RAFTCACHE_RELEASE"]
 if (release !== undefined) {
   const lines = VERSIONS.flatMap((effect) => withDeclarations(effect, listOf))
-  mkdirSync(join(import.meta.dirname, release), { recursive: true })
-  writeFileSync(fileOf(release), `${lines.join("\n")}\n`, { flag: "wx" })
+  appendFileSync(LIST, additionsOf(readList(), release, lines).map((line) => `${line}\n`).join(""))
 }
 
-const releases = readdirSync(import.meta.dirname).filter((name) => existsSync(fileOf(name)))
+describe("a new release", () => {
+  const list = ["aaaaaaa raftcache -> Keys", "bbbbbbb raftcache -> Lease"]
+
+  it("adds only the steps that no earlier release had at the same path", () => {
+    const lines = ["raftcache -> Keys Lease Messages", "raftcache/next -> Keys"]
+    assert.deepStrictEqual(additionsOf(list, "ccccccc", lines), [
+      "ccccccc raftcache -> Messages",
+      "ccccccc raftcache/next -> Keys"
+    ])
+    assert.isEmpty(additionsOf(list, "ccccccc", ["raftcache -> Keys Lease"]))
+  })
+
+  it("is refused if it is listed already, or is not a commit", () => {
+    assert.throws(() => additionsOf(list, "bbbbbbb", []), "already has")
+    assert.throws(() => additionsOf(list, "", []), "not the hash of a commit")
+  })
+})
 
 describe("the built declarations", () => {
   it.each(VERSIONS)("have every export and member of the releases, beside Effect %d", (effect) => {
-    const lines = releases.flatMap((commit) => linesOf(commit, effect))
+    const lines = linesOf(effect)
     assert.isNotEmpty(lines)
     const missing = withDeclarations(effect, (built) => missingOf(lines, built))
     const isPublic = (path: string) => !INTERNAL.some((prefix) => path.startsWith(prefix))
@@ -55,7 +72,7 @@ describe("the built declarations", () => {
         writeFileSync(join(folder, name), text.replace(names, "$1Renamed"))
       }
     }
-    const missing = withDeclarations(4, (built) => missingOf(linesOf("0b98ee61", 4), built), rename)
+    const missing = withDeclarations(4, (built) => missingOf(linesOf(4), built), rename)
     assert.includeMembers([...missing], [
       "raftcache/effect4 RaftCache layerClient",
       "raftcache/effect4 RaftCache type:Cached invalidate",

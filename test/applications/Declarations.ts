@@ -150,6 +150,29 @@ export const listOf = ({ entryPoints, stepsFrom }: Declarations): ReadonlyArray<
   return lines.sort()
 }
 
+/** The lines that a release adds to the list of all releases. `lines` are from `listOf`. */
+export const additionsOf = (
+  list: ReadonlyArray<string>,
+  release: string,
+  lines: ReadonlyArray<string>
+): ReadonlyArray<string> => {
+  if (!/^[0-9a-f]{7,40}$/.test(release)) {
+    throw new Error(`"${release}" is not the hash of a commit. Correct RAFTCACHE_RELEASE`)
+  }
+  if (list.some((line) => line.startsWith(`${release} `))) {
+    throw new Error(`the list already has ${release}. Run the test without RAFTCACHE_RELEASE`)
+  }
+  const known = new Set(list.flatMap((line) => {
+    const [path, names] = line.slice(line.indexOf(" ") + 1).split(" -> ") as [string, string]
+    return names.split(" ").map((name) => `${path} ${name}`)
+  }))
+  return lines.flatMap((line) => {
+    const [path, names] = line.split(" -> ") as [string, string]
+    const added = names.split(" ").filter((name) => !known.has(`${path} ${name}`))
+    return added.length === 0 ? [] : [`${release} ${path} -> ${added.join(" ")}`]
+  })
+}
+
 /**
  * The paths of a list that lead nowhere in these declarations, each up to the step that is gone.
  */
