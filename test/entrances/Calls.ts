@@ -345,6 +345,15 @@ const comparable = ([name]: Call, result: unknown): unknown => {
   return name === "keys.withPrefix" ? (result as Array<string>).sort() : result
 }
 
+/** Makes all calls, and returns their results and the messages of their errors. */
+export const resultsOf = async (entrance: Entrance): Promise<ReadonlyArray<unknown>> => {
+  const results: Array<unknown> = []
+  for (const [call] of calls) {
+    results.push(await run(entrance, call).then((result) => comparable(call, result), String))
+  }
+  return results
+}
+
 /** Makes all calls, and compares their results with the expected ones. */
 export const check = async (entrance: Entrance): Promise<void> => {
   for (const [call, expected] of calls) {

@@ -37,6 +37,9 @@ const commandsOf = ({ _tag, database, requests }: Calls): ReadonlyArray<Command.
   return [{ _tag: "Transaction", database, watched: [], calls: calls.map(wordsOf) }]
 }
 
+/** Receives each reply, digest and count on which the twins must agree. */
+type Observer = (value: string | number) => void
+
 class Twins {
   /** Only applies the log. */
   readonly #plain: Twin
@@ -49,9 +52,11 @@ class Twins {
   readonly #all: ReadonlyArray<Twin>
   /** Each function ends a read or a view, which must show the moment at which it began. */
   readonly #reads: Array<() => void> = []
+  readonly #observe: Observer
   #level: number
 
-  constructor({ layout, level }: Log) {
+  constructor({ layout, level }: Log, observe: Observer) {
+    this.#observe = observe
     this.#level = level
     this.#plain = new Twin("plain", layout)
     this.#reader = new Twin("reader", layout)
@@ -130,11 +135,13 @@ class Twins {
 
   #compare(what: string, of: (twin: Twin) => string | number, twins = this.#all): void {
     const expected = of(this.#plain)
+    this.#observe(expected)
     for (const twin of twins.slice(1)) assertSame(`${what} of "${twin.name}"`, of(twin), expected)
   }
 
   #beginRead(read: Read): void {
     const expected = this.#copier.beginRead(read)()
+    this.#observe(expected)
     const finish = this.#reader.beginRead(read)
     this.#reads.push(() => assertSame(`reply to the read ${read.request[0]}`, finish(), expected))
   }
@@ -151,8 +158,8 @@ class Twins {
 }
 
 /** Returns the first difference between the twins, or what a twin has thrown. */
-export const failureOf = (log: Log): Error | undefined => {
-  const twins = new Twins(log)
+export const failureOf = (log: Log, observe: Observer = () => {}): Error | undefined => {
+  const twins = new Twins(log, observe)
   try {
     for (const event of log.events) twins.handle(event)
     twins.endReads()

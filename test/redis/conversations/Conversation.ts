@@ -70,7 +70,8 @@ export const withBoth = async (
   return { ours, theirs }
 }
 
-const hold = async (
+/** Runs the conversation on one server, with an empty database. */
+export const hold = async (
   where: Net.NetConnectOpts,
   { protocol, turns }: Conversation
 ): Promise<Heard> => {
