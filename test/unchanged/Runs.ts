@@ -8,8 +8,9 @@ import * as Applications from "../../src/sim/Applications.js"
 import * as Swarm from "../../src/sim/faults/Swarm.js"
 import * as Simulation from "../../src/sim/Simulation.js"
 import * as Loads from "../loads/Loads.js"
+import * as GeneratedRuns from "./GeneratedRuns.js"
 
-const runs = new Map<string, () => string>()
+const runs = new Map<string, () => string | Promise<string>>(GeneratedRuns.all(workerData.seeds))
 for (let seed = 1; seed <= workerData.seeds; seed++) {
   for (const [name, application] of Object.entries(Applications.byName)) {
     runs.set(`seed ${seed} of ${name}`, () => {
@@ -22,5 +23,5 @@ for (const name of Object.keys(Loads.LOADS) as Array<keyof typeof Loads.LOADS>) 
   runs.set(`load ${name}`, () => Loads.run(name, 1).traceHash)
 }
 
-parentPort!.on("message", (name: string) => parentPort!.postMessage(runs.get(name)!()))
+parentPort!.on("message", async (name: string) => parentPort!.postMessage(await runs.get(name)!()))
 parentPort!.postMessage([...runs.keys()])

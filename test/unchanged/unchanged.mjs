@@ -1,41 +1,47 @@
 /**
  * Says whether the working tree behaves like a commit (docs/contributing.md#prove-a-refactoring).
- * Exits with 1 at the first run whose hash differs, and with 2 if it cannot compare.
+ * Exits with 1 at the first run whose hash differs, and with 2 if it cannot compare, or if no run
+ * has executed a changed line.
  *
- *   npm run unchanged -- COMMIT [--seeds 15] [--only PATTERN]
+ *   npm run unchanged -- COMMIT [--seeds 15] [--only PATTERN] [--accept-unexecuted]
  */
 import { build } from "esbuild"
 import { execFileSync } from "node:child_process"
 import { once } from "node:events"
-import { existsSync, mkdtempSync, rmSync } from "node:fs"
+import { existsSync, mkdtempSync, realpathSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { join, relative, sep } from "node:path"
 import { parseArgs } from "node:util"
-import { Worker } from "node:worker_threads"
+import { MessageChannel, Worker } from "node:worker_threads"
+import { changedLines } from "./ChangedLines.mjs"
+import { unexecutedOf } from "./Coverage.mjs"
 
-const USAGE = "Usage: npm run unchanged -- COMMIT [--seeds 15] [--only PATTERN]"
+const USAGE =
+  "Usage: npm run unchanged -- COMMIT [--seeds 15] [--only PATTERN] [--accept-unexecuted]"
 /** Far longer than a run takes, unless it is endless. */
 const RUN_LIMIT_MILLIS = 300_000
 
 const RUNS = "test/unchanged/Runs.ts"
+const GENERATED_RUNS = "test/unchanged/GeneratedRuns.ts"
 
 const root = join(import.meta.dirname, "../..")
-const folder = mkdtempSync(join(tmpdir(), "raftcache-unchanged-"))
+const folder = realpathSync(mkdtempSync(join(tmpdir(), "raftcache-unchanged-")))
 const workers = []
 process.on("exit", () => rmSync(folder, { recursive: true, force: true }))
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(2))
 
 const readArguments = () => {
   const options = {
+    "accept-unexecuted": { type: "boolean", default: false },
     only: { type: "string", default: "" },
     seeds: { type: "string", default: "15" }
   }
-  const { positionals, values: { only, seeds } } = parseArgs({
+  const { positionals, values: { "accept-unexecuted": accepts, only, seeds } } = parseArgs({
     allowPositionals: true,
     options: { ...options, help: { type: "boolean" } }
   })
   if (positionals.length !== 1 || !/^\d{1,6}$/.test(seeds)) throw new Error(USAGE)
-  return { commit: positionals[0], pattern: new RegExp(only), seeds: Number(seeds) }
+  return { accepts, commit: positionals[0], pattern: new RegExp(only), seeds: Number(seeds) }
 }
 
 /** Writes the files of a commit into `folder`. A separate index leaves the checkout untouched. */
@@ -48,20 +54,60 @@ const checkOut = (commit) => {
   throw new Error(`${commit} has no ${RUNS}, and its hashes omit replies. Choose a later commit`)
 }
 
-/** Both trees use the installed packages of the working tree. */
-const start = async (name, tree, seeds) => {
-  const outfile = join(folder, `${workers.length}.mjs`)
+/** Makes the runs of the working tree use the sources and the loads of another tree. */
+const sourcesOf = (tree) => ({
+  name: "sources",
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^\.\.\// }, ({ path, resolveDir }) => {
+      const file = relative(root, join(resolveDir, path))
+      const isOfTree = ["src", join("test", "loads")].some((each) => file.startsWith(each + sep))
+      return isOfTree ? { path: join(tree, file.replace(/\.js$/, ".ts")) } : undefined
+    })
+})
+
+/** The generators import Vitest only for checks that no run calls. It cannot be loaded here. */
+const withoutVitest = {
+  name: "without-vitest",
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^@effect\/vitest$/ }, () => ({ external: true, sideEffects: false }))
+}
+
+/**
+ * Both trees use the installed packages of the working tree. A tree uses its own runs if it has
+ * all kinds, because a refactoring may change the internals that the runs call.
+ */
+const bundle = async (tree, outfile) => {
+  const hasAllRuns = existsSync(join(tree, GENERATED_RUNS))
   await build({
-    entryPoints: [join(tree, RUNS)],
+    entryPoints: [join(hasAllRuns ? tree : root, RUNS)],
+    plugins: hasAllRuns ? [withoutVitest] : [withoutVitest, sourcesOf(tree)],
     nodePaths: [join(root, "node_modules")],
     outfile,
     bundle: true,
     platform: "node",
     format: "esm",
     target: "node20",
+    sourcemap: "external",
+    sourcesContent: false,
     logLevel: "silent"
   })
-  const worker = new Worker(outfile, { workerData: { seeds } })
+}
+
+/** `changed` has the lines of this tree that the other tree lacks. */
+const start = async (name, tree, changed, seeds) => {
+  const file = join(folder, tree === root ? "after.mjs" : "before.mjs")
+  await bundle(tree, file).catch(({ message }) => {
+    throw new Error(`the runs cannot be built with the sources of ${name}. ${message}`)
+  })
+  const { port1: coverage, port2: port } = new MessageChannel()
+  const worker = new Worker(join(import.meta.dirname, "CoverageWorker.mjs"), {
+    workerData: { seeds, file, port, hasCoverage: changed.size > 0 },
+    transferList: [port],
+    stdout: true,
+    stderr: true
+  })
+  // The logs of the nodes would hide the result.
+  for (const output of [worker.stdout, worker.stderr]) output.resume()
   workers.push(worker)
   const answer = (what) =>
     once(worker, "message", { signal: AbortSignal.timeout(RUN_LIMIT_MILLIS) })
@@ -70,12 +116,37 @@ const start = async (name, tree, seeds) => {
         throw new Error(`${what} fails in ${name}: ${why}`)
       })
   const hashOf = (run) => (worker.postMessage(run), answer(`"${run}"`))
-  return { name, runs: await answer(RUNS), hashOf }
+  const unexecuted = async () => {
+    if (changed.size === 0) return []
+    coverage.postMessage("take")
+    return unexecutedOf(changed, tree, file, await answer("the coverage"))
+  }
+  return { name, runs: await answer(RUNS), hashOf, unexecuted }
 }
 
-const compare = async ({ commit, pattern, seeds }) => {
-  const before = await start(commit, checkOut(commit), seeds)
-  const after = await start("the working tree", root, seeds)
+/** Prints the changed lines that no run has executed, and returns whether there are any. */
+const listUnexecuted = async (before, after) => {
+  const lists = [
+    ["these new or changed lines of the working tree", await after.unexecuted()],
+    [`these removed or changed lines of ${before.name}`, await before.unexecuted()]
+  ].filter(([, ranges]) => ranges.length > 0)
+  for (const [title, ranges] of lists) {
+    console.log([`No run has executed ${title}:`, ...ranges].join("\n  "))
+  }
+  return lists.length > 0
+}
+
+const compare = async ({ accepts, commit, pattern, seeds }) => {
+  const tree = checkOut(commit)
+  const { added, removed } = changedLines(tree, root, folder)
+  // Waits for both, so that no worker starts after a failure has ended the others.
+  const [before, after] = (await Promise.allSettled([
+    start(commit, tree, removed, seeds),
+    start("the working tree", root, added, seeds)
+  ])).map(({ reason, value }) => {
+    if (value === undefined) throw reason
+    return value
+  })
   const runs = [...new Set([...before.runs, ...after.runs])].filter((run) => pattern.test(run))
   let compared = 0
   for (const run of runs) {
@@ -93,10 +164,18 @@ const compare = async ({ commit, pattern, seeds }) => {
     compared++
   }
   if (compared === 0) throw new Error(`no run of both trees matches ${pattern}`)
+  const hasUnexecuted = await listUnexecuted(before, after)
   if (compared < runs.length) {
     throw new Error(`${compared} runs are equal, but ${runs.length - compared} were not compared`)
   }
-  console.log(`The working tree behaves like ${commit}. Runs compared: ${compared}.`)
+  if (hasUnexecuted && !accepts) {
+    throw new Error(
+      `${compared} runs are equal, but they say nothing about the listed lines. ` +
+        "Check those in another way, and then pass --accept-unexecuted"
+    )
+  }
+  const limit = hasUnexecuted ? ", except perhaps in the listed lines" : ""
+  console.log(`The working tree behaves like ${commit}${limit}. Runs compared: ${compared}.`)
   return 0
 }
 

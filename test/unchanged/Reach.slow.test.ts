@@ -1,0 +1,102 @@
+/** What the generated runs of `npm run unchanged` find, and what it says about the other code. */
+import { readFileSync, rmSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { describe, expect, it } from "vitest"
+import { useRepository } from "./Repository.js"
+
+const TABLE = "src/kv/types/hash/FieldTable.ts"
+const MATCHER = "src/kv/lua/library/Matcher.ts"
+const KEYS = "src/cache/KeyRequests.ts"
+const DELETED = `answer._tag === "Integer" && answer.value === 1`
+
+describe("npm run unchanged", { timeout: 300_000 }, () => {
+  const { cwd, edit, unchanged } = useRepository()
+  const write = (file: string, ...lines: Array<string>) =>
+    writeFileSync(join(cwd, file), `${lines.join("\n")}\n`)
+  const placeOf = (file: string, text: string): string => {
+    const lines = readFileSync(join(cwd, file), "utf8").split("\n")
+    return `${file}:${lines.findIndex((line) => line.includes(text)) + 1}`
+  }
+
+  it.each([
+    // Few logs read a large hash. After a change of their generator, another seed may be needed.
+    [
+      "HGET finds nothing in a large hash",
+      "logs 9",
+      TABLE,
+      "return this.#fields.get(name)",
+      "return"
+    ],
+    [
+      "Lua matches no pattern",
+      "Lua libraries 1",
+      MATCHER,
+      "undefined) return true",
+      "undefined) return false"
+    ],
+    ["delete always returns true", "random calls 1", KEYS, DELETED, "true"],
+    ["delete always returns true", "calls with Effect 4", KEYS, DELETED, "true"],
+    [
+      "HELLO has another reply",
+      "conversations 1",
+      "src/redis/commands/Authentication.ts",
+      `"standalone"`,
+      `"STANDALONE"`
+    ]
+  ])("finds that %s, in %s", (_, run, file, find, replace) => {
+    edit(file, find, replace)
+    expect(unchanged("HEAD", "--only", `^${run}$`))
+      .toMatchObject({ status: 1, stdout: expect.stringContaining(`"${run}" differs`) })
+  })
+
+  it("runs the sources of a commit that lacks the generated runs", () => {
+    edit(KEYS, DELETED, "true")
+    expect(unchanged("HEAD~", "--only", "calls with promises").status).toBe(1)
+  })
+
+  it("has the same hashes in another process, and after a harmless edit", () => {
+    const only = ["--seeds", "1", "--only", "^(?!seed |load )"]
+    const first = unchanged("HEAD", ...only)
+    edit(KEYS, DELETED, `answer._tag === "Integer" && 1 === answer.value`)
+    edit("src/cli/Dev.ts", "import", `import "node:os"\n\n// A comment.\ntype A = 1\nimport`)
+    expect(first.stdout).toContain("behaves like HEAD. Runs compared: 9.")
+    expect(unchanged("HEAD~", ...only))
+      .toMatchObject({ status: 0, stdout: first.stdout.replace("HEAD", "HEAD~") })
+  })
+
+  it("lists the new and the removed lines that no run has executed", () => {
+    const removed = placeOf(MATCHER, "if (isAnchored) break")
+    edit(MATCHER, "if (isAnchored) break", "")
+    rmSync(join(cwd, "src/main.ts"))
+    write("src/cli/Unused.ts", "export const a = () => {", "  // Why.", "", "  return 1", "}")
+    write(
+      "src/promise/node/Used.ts",
+      "const LIMIT = 5",
+      "export const used = (count: number) => {",
+      "  if (count > LIMIT) return 0",
+      "  if (count > 0) {",
+      "    return 1",
+      "  } else {",
+      "    return 2",
+      "  }",
+      "}"
+    )
+    edit(KEYS, DELETED, `used(1) && ${DELETED}`)
+    edit(KEYS, "import", `import { used } from "../promise/node/Used.js"\nimport`)
+    edit("src/promise/node/index.ts", "export", "export const LAZY = Date.now()\nexport")
+    const { status, stderr, stdout } = unchanged("HEAD", "--only", "calls with promises")
+    expect(stdout.trimEnd().split(/\n */).slice(1)).toEqual([
+      "No run has executed these new or changed lines of the working tree:",
+      "src/cli/Unused.ts:1-5",
+      "src/promise/node/Used.ts:1",
+      "src/promise/node/Used.ts:3",
+      "src/promise/node/Used.ts:6-8",
+      placeOf("src/promise/node/index.ts", "LAZY"),
+      "No run has executed these removed or changed lines of HEAD:",
+      removed,
+      expect.stringMatching(/^src\/main\.ts:\d+-\d+$/)
+    ])
+    expect(stderr).toContain("--accept-unexecuted")
+    expect(status).toBe(2)
+  })
+})
