@@ -43,28 +43,28 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
       `"standalone"`,
       `"STANDALONE"`
     ]
-  ])("finds that %s, in %s", (_, run, file, find, replace) => {
+  ])("finds that %s, in %s", async (_, run, file, find, replace) => {
     edit(file, find, replace)
-    expect(unchanged("HEAD", "--only", `^${run}$`))
+    expect(await unchanged("HEAD", "--only", `^${run}$`))
       .toMatchObject({ status: 1, stdout: expect.stringContaining(`"${run}" differs`) })
   })
 
-  it("runs the sources of a commit that lacks the generated runs", () => {
+  it("runs the sources of a commit that lacks the generated runs", async () => {
     edit(KEYS, DELETED, "true")
-    expect(unchanged("HEAD~", "--only", "calls with promises").status).toBe(1)
+    expect(await unchanged("HEAD~", "--only", "calls with promises")).toMatchObject({ status: 1 })
   })
 
-  it("has the same hashes in another process, and after a harmless edit", () => {
+  it("has the same hashes in another process, and after a harmless edit", async () => {
     const only = ["--seeds", "1", "--only", "^(?!seed |load )"]
-    const first = unchanged("HEAD", ...only)
+    const first = await unchanged("HEAD", ...only)
     edit(KEYS, DELETED, `answer._tag === "Integer" && 1 === answer.value`)
     edit("src/cli/Dev.ts", "import", `import "node:os"\n\n// A comment.\ntype A = 1\nimport`)
     expect(first.stdout).toContain("behaves like HEAD. Runs compared: 9.")
-    expect(unchanged("HEAD~", ...only))
+    expect(await unchanged("HEAD~", ...only))
       .toMatchObject({ status: 0, stdout: first.stdout.replace("HEAD", "HEAD~") })
   })
 
-  it("lists the new and the removed lines that no run has executed", () => {
+  it("lists the new and the removed lines that no run has executed", async () => {
     const removed = placeOf(MATCHER, "if (isAnchored) break")
     edit(MATCHER, "if (isAnchored) break", "")
     rmSync(join(cwd, "src/main.ts"))
@@ -84,7 +84,7 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
     edit(KEYS, DELETED, `used(1) && ${DELETED}`)
     edit(KEYS, "import", `import { used } from "../promise/node/Used.js"\nimport`)
     edit("src/promise/node/index.ts", "export", "export const LAZY = Date.now()\nexport")
-    const { status, stderr, stdout } = unchanged("HEAD", "--only", "calls with promises")
+    const { status, stderr, stdout } = await unchanged("HEAD", "--only", "calls with promises")
     expect(stdout.trimEnd().split(/\n */).slice(1)).toEqual([
       "No run has executed these new or changed lines of the working tree:",
       "src/cli/Unused.ts:1-5",

@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from "node:child_process"
+import { execFile, execFileSync } from "node:child_process"
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -28,10 +28,15 @@ export const useRepository = () => {
       cwd,
       stdio: "pipe"
     })
+  // Not synchronous: Vitest fails a worker that does not answer for a minute.
   const unchanged = (...words: Array<string>) =>
-    spawnSync(process.execPath, ["test/unchanged/unchanged.mjs", ...words], {
-      cwd,
-      encoding: "utf8"
+    new Promise<{ status: number | null; stdout: string; stderr: string }>((resolve) => {
+      const child = execFile(
+        process.execPath,
+        ["test/unchanged/unchanged.mjs", ...words],
+        { cwd },
+        (_, stdout, stderr) => resolve({ status: child.exitCode, stdout, stderr })
+      )
     })
   const edit = (file: string, find: string, replace: string) => {
     const text = readFileSync(join(cwd, file), "utf8")
