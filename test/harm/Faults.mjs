@@ -19,6 +19,9 @@ const TRIP_MILLIS = [40, 120, 400]
 /** The length of a fault that would not end by itself. */
 const LASTING_MILLIS = 15_000
 
+/** After a pause, a disk works off its queue, and its syncs are slow for a while. */
+const RECOVERY = { millis: 1_000, syncMillis: 20 }
+
 const RESTART_MILLIS = 2_000
 
 const delay = (cluster, nodes, delays) =>
@@ -34,8 +37,9 @@ const lasting = (delays) => async (cluster, nodes) => {
 
 const OF_LENGTH = {
   "disk pauses": async (cluster, nodes, millis) => {
-    await delay(cluster, nodes, { pauseMillis: millis })
-    await cluster.sleep(millis)
+    await delay(cluster, nodes, { pauseMillis: millis, syncMillis: RECOVERY.syncMillis })
+    await cluster.sleep(millis + RECOVERY.millis)
+    await delay(cluster, nodes, {})
   },
   "frozen": async (cluster, nodes, millis) => {
     await each(nodes, (node) => cluster.pause(node, millis))

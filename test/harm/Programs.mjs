@@ -10,6 +10,8 @@ import { settle, sleep } from "./Tally.mjs"
 const CALL_MILLIS = 200
 const WRITE_MILLIS = 500
 
+/** Shorter than a reconnection, so that each one shows as lost messages. */
+const MESSAGE_MILLIS = 50
 /** A subscriber that has not got a message by then has lost it. */
 const DELIVERY_MILLIS = 15_000
 
@@ -59,7 +61,7 @@ const reader = (open) => async ({ beside, other, run, tally }) => {
 const subscriber = (open) => async ({ beside, other, run, tally }) => {
   const [confirmed, heard] = [[], []]
   await run(async (scene) => (await open(scene)).subscribe("news", (text) => heard.push(text)))
-  beside(CALL_MILLIS, async (number) => {
+  beside(MESSAGE_MILLIS, async (number) => {
     await other.messages.channel("news").publish(`${number}`)
     confirmed.push(`${number}`)
   })

@@ -7,9 +7,16 @@ import { FIGURES } from "./Tally.mjs"
 /** A row gets the next number of seeds only while one of its figures seems to differ. */
 export const SEEDS = [2, 5, 10]
 
-/** A change must exceed this share of the smaller mean, and so many standard errors (Welch's t). */
+/** A change must exceed this share of the smaller mean. */
 const LEAST_SHARE = 0.2
+
+/**
+ * Chance does not explain means that are so many standard errors apart (Welch's t), or samples of
+ * which one is higher in this share of all pairs (Mann and Whitney's U). The second test finds a
+ * harm that is always there, but whose size varies much.
+ */
 const LEAST_ERRORS = 5
+const LEAST_PAIRS = 0.98
 
 export const meanOf = (sample) => sample.reduce((sum, value) => sum + value, 0) / sample.length
 
@@ -28,9 +35,13 @@ export const seemsToDiffer = (figure, before, after) => {
 
 const differs = (figure, before, after) => {
   if (!seemsToDiffer(figure, before, after)) return false
+  if (FIGURES[figure].breaksPromise) return true
   const error = Math.sqrt(varianceOfMean(before) + varianceOfMean(after))
-  return FIGURES[figure].breaksPromise ||
-    Math.abs(meanOf(after) - meanOf(before)) > LEAST_ERRORS * error
+  const higher = meanOf(
+    after.flatMap((one) => before.map((other) => (1 + Math.sign(one - other)) / 2))
+  )
+  return Math.abs(meanOf(after) - meanOf(before)) > LEAST_ERRORS * error ||
+    Math.max(higher, 1 - higher) >= LEAST_PAIRS
 }
 
 /** Returns `{ word, reason }` if the figure differs. `prices` are those of Prices.mjs. */

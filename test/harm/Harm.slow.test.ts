@@ -1,0 +1,60 @@
+import { execFileSync, spawnSync } from "node:child_process"
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { afterAll, beforeAll, describe, expect, it } from "vitest"
+
+const ROW = "no fault | connect: script beside a server"
+const ONLY = ["--only", "^no fault . connect: script beside"]
+
+describe("npm run harm", { timeout: 600_000 }, () => {
+  const root = join(import.meta.dirname, "../..")
+  const cwd = mkdtempSync(join(tmpdir(), "raftcache-repository-"))
+  const harm = (...words: Array<string>) =>
+    spawnSync(process.execPath, ["test/harm/harm.mjs", ...words], { cwd, encoding: "utf8" })
+
+  // The working tree is 0.10.0, whose `close` waits for the refresh of another process.
+  beforeAll(() => {
+    const git = (...words: Array<string>) => execFileSync("git", words, { cwd, stdio: "pipe" })
+    git("clone", "--shared", "--no-checkout", root, ".")
+    git("checkout", "1b1a4129")
+    symlinkSync(join(root, "node_modules"), join(cwd, "node_modules"), "junction")
+    const filter = (path: string) => !path.endsWith("harm/node_modules")
+    cpSync(import.meta.dirname, join(cwd, "test/harm"), { recursive: true, filter })
+    git("apply", "test/harm/delays.patch")
+  })
+  afterAll(() => rmSync(cwd, { recursive: true }))
+
+  it("prints the table of the working tree", () => {
+    const { status, stdout } = harm(...ONLY)
+    expect([status, stdout.split("\n").length]).toEqual([0, 4])
+    expect(stdout).toContain(`| ${ROW} | 0 | 0 | 0 | 0 | 0 | 5.`)
+  })
+
+  it("finds no difference to its own commit", () => {
+    expect(harm("HEAD", ...ONLY))
+      .toMatchObject({ status: 0, stdout: expect.stringMatching(/^Of 8 figures .* 0 are better/) })
+  })
+
+  it("exits with 1 for a regression, unless each of its prices is accepted", () => {
+    expect(harm("434ff92e", ...ONLY)).toMatchObject({
+      status: 1,
+      stdout: expect.stringContaining(`worse    ${ROW} | slowest call s: 0.0`)
+    })
+    const file = join(cwd, "test/harm/Prices.mjs")
+    const prices = ["slowest call s", "loads", "entries per call"]
+      .map((figure) => `{ rows: /script/, figure: "${figure}", upTo: 6, reason: "a test" },`)
+    writeFileSync(file, readFileSync(file, "utf8").replace("PRICES = [", `$&${prices.join("")}`))
+    expect(harm("434ff92e", ...ONLY))
+      .toMatchObject({ status: 0, stdout: expect.stringMatching(/^accepted .* \(a test\)/) })
+  })
+
+  it.each([
+    [["--help"], "Usage"],
+    [["no-such-commit", ...ONLY], "no-such-commit"],
+    [["--only", "no such row"], "no row matches"]
+  ])("exits with 2 if it cannot compare: %j", (words, message) => {
+    expect(harm(...words))
+      .toMatchObject({ status: 2, stdout: "", stderr: expect.stringContaining(message) })
+  })
+})
