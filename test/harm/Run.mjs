@@ -26,8 +26,7 @@ const commitIndex = async (cluster) => {
 }
 
 /** Runs `work` in the program's process, and again after each restart of an embedded node. */
-const launcher = (cluster, own, isEmbedded, tally) => {
-  const urls = [own, ...cluster.nodes.filter((node) => node !== own)].map(cluster.urlOf)
+const launcher = (cluster, own, urls, isEmbedded, tally) => {
   const scene = {
     urls,
     connect: () => raftcache.connect(urls[0]),
@@ -47,13 +46,14 @@ const launcher = (cluster, own, isEmbedded, tally) => {
 const measure = (program, { role, strike }) => async (cluster) => {
   const leader = await cluster.leader()
   const own = role === "leader" ? leader : cluster.nodes.find((node) => node !== leader)
+  const urls = [own, ...cluster.nodes.filter((node) => node !== own)].map(cluster.urlOf)
   const tally = new Tally()
   let openWrites = 0
   const count = await program({
     tally,
-    run: launcher(cluster, own, program.isEmbedded, tally),
-    // The client of other programs, which knows all nodes. Its failures are not counted.
-    other: await raftcache.connect(cluster.nodes.map(cluster.urlOf).reverse().join()),
+    run: launcher(cluster, own, urls, program.isEmbedded, tally),
+    // The client of other programs, which begins at another node. Its failures are not counted.
+    other: await raftcache.connect(urls.toReversed().join()),
     beside: (millis, work) =>
       tally.every(millis, (number) => {
         openWrites++

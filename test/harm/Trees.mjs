@@ -1,6 +1,6 @@
 /** Builds the trees that harm.mjs compares, and runs rows with them in processes. */
 import { execFileSync, fork } from "node:child_process"
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
+import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
@@ -18,7 +18,9 @@ const build = (tree) => (run(tree, process.execPath, ["scripts/build.mjs"]), tre
 export const ofWorkingTree = () => build(root)
 
 export const installPackages = () => {
-  if (!existsSync(join(here, "node_modules/bullmq"))) run(here, "npm", ["ci"])
+  const [installed = 0, locked] = ["node_modules/.package-lock.json", "package-lock.json"]
+    .map((file) => statSync(join(here, file), { throwIfNoEntry: false })?.mtimeMs)
+  if (installed < locked) run(here, "npm", ["ci"])
 }
 
 /** Builds a commit with the installed packages of the working tree, in a temporary folder. */

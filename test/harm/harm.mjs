@@ -58,7 +58,8 @@ const measure = async ({ fault, name, program }, runners) => {
       while (own.length < count) own.push(await run(fault, program, firstSeed + own.length))
     }
     const lines = Object.keys(FIGURES).map((figure) => {
-      const [after, before] = runs.map((each) => each.map((figures) => figures[figure])).reverse()
+      const [after, before] = runs.map((each) => each.map((figures) => figures[figure]))
+        .toReversed()
       return { row: name, figure, before, after }
     })
     const isOpen = runners.length > 1 &&
