@@ -57,9 +57,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "SW05",
     title: "A slow fill causes a second load for its own caller",
     source: "analysis",
-    file: "access/loading/Flights.ts",
-    find: "state.phase === \"Storing\" &&",
-    replace: "false &&",
+    file: "access/loading/Flight.ts",
+    find: "[{ _tag: \"ServeEarly\" }, relieve]",
+    replace: "[relieve]",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
       name: "a miss does not wait for a slow fill, which is stored although the cache closes"
@@ -118,7 +118,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Claims without callers pile up in the process",
     source: "analysis",
     file: "access/loading/Flights.ts",
-    find: "claim?.isQueued",
+    find: "claim?.isQueued === true",
     replace: "false",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
@@ -141,8 +141,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "SW12",
     title: "A refresh returns before its slow fill",
     source: "analysis",
-    file: "access/loading/Flights.ts",
-    find: " && state.purpose !== \"Refresh\"",
+    file: "access/loading/Flight.ts",
+    find: "state.purpose === \"Refresh\" ? [relieve] : ",
     replace: "",
     test: {
       file: "promise/SlowCluster.medium.test.ts",

@@ -82,8 +82,17 @@ export type Event =
   | { readonly _tag: "Lost"; readonly isLate: boolean }
   /** `maxWait` has passed since the flight began to wait. */
   | { readonly _tag: "WaitedOut" }
-  /** The cluster is slow, so another flight serves the callers. */
-  | { readonly _tag: "Relieved" }
+  /** The flight has lasted another second, and the writes of the cluster are slow. */
+  | {
+    readonly _tag: "Slow"
+    readonly trouble: Trouble
+    /** Whether the request for its claim has not left this process. */
+    readonly isQueued: boolean
+    /** As in `Definition`. */
+    readonly loadsWithinCall: boolean
+    /** With `loadsWithinCall`: whether storing the value is worth the wait for the claim. */
+    readonly awaitsClaim: boolean
+  }
   /** A request has failed. `isFatal`: the application would rather fail than do without it. */
   | { readonly _tag: "Failed"; readonly trouble: Trouble; readonly isFatal: boolean }
   /** The flight is to leave the cluster alone. The reason has been reported. */
@@ -114,6 +123,12 @@ export type Action =
   | { readonly _tag: "Lapse" | "Yield" }
   /** The result goes only to the caller that has begun the flight. */
   | { readonly _tag: "Isolate" }
+  /** Notes that a miss of the key has not waited for its slow claim. */
+  | { readonly _tag: "Forgo" }
+  /** Gives callers the loaded value while it is still being written. */
+  | { readonly _tag: "ServeEarly" }
+  /** Begins a load without a claim for the callers that wait for no running load. */
+  | { readonly _tag: "Relieve"; readonly trouble: Trouble }
   /** Gives callers the value that was found, or was stored, or was only loaded. */
   | { readonly _tag: "Serve"; readonly value: "Found" | "Stored" | "Loaded" }
   /** Fails the callers: without `trouble`, as the load has failed. */
@@ -188,6 +203,27 @@ const suffices = ({ purpose }: State, value: "Fresh" | "Stale" | "Missing"): boo
 const isFatal = ({ purpose }: State, event: Event & { _tag: "Failed" }): boolean =>
   event.isFatal && purpose !== "Revalidation"
 
+const reportOf = (trouble: Trouble): Action => ({
+  _tag: "Report",
+  mishap: trouble._tag === "Unavailable" ? "Unavailable" : "NotStored",
+  error: trouble
+})
+
+/**
+ * Callers get a load without a claim, unless they wait for the claim. If the flight may load in the
+ * background, it goes on, so that a slow cluster still stores the value.
+ */
+const slowClaim = (state: State, event: Event & { _tag: "Slow" }): Step => {
+  const { purpose } = state
+  const { trouble } = event
+  // Without callers to slow them down, queued claims would pile up.
+  if (purpose === "Miss" && event.isQueued) return bypass(state, reportOf(trouble))
+  if (purpose === "Miss" && event.loadsWithinCall) {
+    return event.awaitsClaim ? stay(state) : bypass(state, { _tag: "Forgo" }, reportOf(trouble))
+  }
+  return [{ ...state, isBackground: purpose !== "Refresh" }, [{ _tag: "Relieve", trouble }]]
+}
+
 const beforeLoad = (state: State, event: Event): Step => {
   const { phase } = state
   switch (event._tag) {
@@ -209,11 +245,10 @@ const beforeLoad = (state: State, event: Event): Step => {
     case "Failed": {
       const { trouble } = event
       if (isFatal(state, event)) return end(state, RELEASE, { _tag: "Fail", trouble })
-      const mishap = trouble._tag === "Unavailable" ? "Unavailable" : "NotStored"
-      return bypass(state, { _tag: "Report", mishap, error: trouble })
+      return bypass(state, reportOf(trouble))
     }
-    case "Relieved":
-      return stay({ ...state, isBackground: state.purpose !== "Refresh" })
+    case "Slow":
+      return slowClaim(state, event)
     case "Bypassed":
       return bypass(state)
     case "Abandoned":
@@ -287,6 +322,10 @@ const afterLoad = (state: State, event: Event): Step => {
         ? state.claim === "None" && !state.isLate
         : event.token > state.leastToken
       return isSettled ? notStored(state) : remove(state, { _tag: "Remove" })
+    }
+    case "Slow": {
+      const relieve: Action = { _tag: "Relieve", trouble: event.trouble }
+      return [state, state.purpose === "Refresh" ? [relieve] : [{ _tag: "ServeEarly" }, relieve]]
     }
     case "Bypassed":
       return notStored(state)
