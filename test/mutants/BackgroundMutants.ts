@@ -19,7 +19,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A repeated slow miss is not stored",
     source: "analysis",
     file: "access/loading/Flights.ts",
-    find: "this.#cluster.unstored.add(key)",
+    find: "this.#cluster.unstored.add(line.key)",
     replace: "",
     test: {
       file: "promise/SlowCluster.medium.test.ts",

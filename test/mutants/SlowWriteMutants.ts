@@ -45,9 +45,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "SW04",
     title: "A slow fill serves callers that came after its load began",
     source: "analysis",
-    file: "access/loading/Flights.ts",
-    find: "takeServed(flight, began)",
-    replace: "takeServed(flight, Infinity)",
+    file: "access/loading/Lines.ts",
+    find: "arrival <= began && (callers",
+    replace: "(callers",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
       name: "a slow fill serves no caller that follows an invalidation"
@@ -58,8 +58,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A slow fill causes a second load for its own caller",
     source: "analysis",
     file: "access/loading/Flight.ts",
-    find: "[{ _tag: \"ServeEarly\" }, relieve]",
-    replace: "[relieve]",
+    find: "callers: \"All\" }",
+    replace: "callers: \"Hurried\" }",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
       name: "a miss does not wait for a slow fill, which is stored although the cache closes"
@@ -118,7 +118,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Claims without callers pile up in the process",
     source: "analysis",
     file: "access/loading/Flights.ts",
-    find: "claim?.isQueued === true",
+    find: "flight.claim?.isQueued === true",
     replace: "false",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
@@ -141,9 +141,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "SW12",
     title: "A refresh returns before its slow fill",
     source: "analysis",
-    file: "access/loading/Flight.ts",
-    find: "state.purpose === \"Refresh\" ? [relieve] : ",
-    replace: "",
+    file: "access/loading/Lines.ts",
+    find: "? !call.isRefresh :",
+    replace: "? true :",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
       name: "a refresh, and a miss that would rather fail, wait for both writes"
@@ -178,8 +178,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "One slow write makes the cluster count as slow for ever",
     source: "analysis",
     file: "access/loading/SlowWrites.ts",
-    find: "#wasLastSlow = this",
-    replace: "#wasLastSlow ||= this",
+    find: "#lastTicks = this.#now - write.at",
+    replace: "#lastTicks = Math.max(this.#lastTicks, this.#now - write.at)",
     test: {
       file: "access/loading/SlowWrites.test.ts",
       name: "a long wait is notified once per limit, from a slow write until a fast one"
@@ -195,6 +195,147 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "promise/SlowCluster.medium.test.ts",
       name: "a loader of cachedCalls runs once and within its call, which waits only for the claim"
+    }
+  },
+  {
+    id: "SW17",
+    title: "A repeated miss with a signal waits for its slow claim",
+    source: "raftcache 1b1a4129",
+    file: "access/loading/Flights.ts",
+    find: "!isHurried && ",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline waits a second for a repeated miss, and load runs once for each call"
+    }
+  },
+  {
+    id: "SW18",
+    title: "A repeated miss of Effect 3 waits for its slow claim",
+    source: "raftcache 1b1a4129",
+    file: "cache/cached/Cached.ts",
+    find: "mayAbort: true",
+    replace: "mayAbort: false",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a caller that may have a deadline waits a second in Effect 3"
+    }
+  },
+  {
+    id: "SW19",
+    title: "A repeated miss of Effect 4 waits for its slow claim",
+    source: "raftcache 1b1a4129",
+    file: "promise/Loaders.ts",
+    find: "(own?.signal ?? caller) !==",
+    replace: "own?.signal !==",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name: "a caller that may have a deadline waits a second in Effect 4"
+    }
+  },
+  {
+    id: "SW20",
+    title: "A hot key whose callers have signals is never stored",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "claim === undefined || line.spare !== undefined",
+    replace: "true",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline stores a hot key with writes of 2000 ms and loads of 20 ms, each within its call"
+    }
+  },
+  {
+    id: "SW21",
+    title: "A spare claim that arrives during a load is dropped",
+    source: "analysis",
+    file: "access/loading/Lines.ts",
+    find: " || [...flights].some(({ state }) => !state.hasLapsed)",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline takes over a claim that arrives during the load of an earlier caller"
+    }
+  },
+  {
+    id: "SW22",
+    title: "A spare claim is held without callers",
+    source: "analysis",
+    file: "access/loading/Lines.ts",
+    find: "!spare.isAnswered ||",
+    replace: "true ||",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline leaves no claim that blocks another process or a refresh"
+    }
+  },
+  {
+    id: "SW23",
+    title: "A refresh queues behind a spare claim",
+    source: "analysis",
+    file: "access/loading/Lines.ts",
+    find: "void spare?.release()",
+    replace: "undefined",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline leaves no claim that blocks another process or a refresh"
+    }
+  },
+  {
+    id: "SW24",
+    title: "A caller with a signal waits for two writes of almost a second",
+    source: "raftcache 1b1a4129",
+    file: "access/loading/Flight.ts",
+    find: "hadSlowClaim: event.wasSlow",
+    replace: "hadSlowClaim: false",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline does not wait for the fill after a claim of almost a second, which close still stores"
+    }
+  },
+  {
+    id: "SW25",
+    title: "A caller with a signal waits for a slow lookup, and then for a slow claim",
+    source: "raftcache 1b1a4129",
+    file: "access/loading/Loader.ts",
+    find: "for (const key of this.#unseen.keys()) this.#seen(key, sighting)",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline meets a deadline of 2 s with fsyncs of 900 ms, also for keys that have just expired"
+    }
+  },
+  {
+    id: "SW26",
+    title: "A signal hurries cachedCalls",
+    source: "analysis",
+    file: "access/loading/Loader.ts",
+    find: "awaitsClaim || ",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline still waits in cachedCalls, in a refresh, and if it would rather fail"
+    }
+  },
+  {
+    id: "SW27",
+    title: "Each caller with a signal begins a load of its own",
+    source: "analysis",
+    file: "access/loading/Flights.ts",
+    find: "this.#step(flight, atOnce)",
+    replace: "this.#post(flight, atOnce)",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "a caller that may have a deadline with staleFor, shares one load with the others of its second"
     }
   }
 ]

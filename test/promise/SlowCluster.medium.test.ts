@@ -1,11 +1,16 @@
 /** `cached` on a cluster that answers all writes, but late. In virtual time. */
-import { afterEach, expect, it, vi } from "vitest"
+import { Effect, ManagedRuntime } from "effect"
+import { Effect as Effect4, ManagedRuntime as ManagedRuntime4 } from "effect-4"
+import { afterEach, describe, expect, it, vi } from "vitest"
 import * as Shelf from "../../src/api/Shelf.js"
+import { RaftCache as RaftCache4 } from "../../src/effect4/index.js"
+import { RaftCache } from "../../src/index.js"
 import type { Input } from "../../src/node/Input.js"
 import { Loop } from "../../src/node/Loop.js"
 import { toTicks } from "../../src/node/Ticker.js"
 import { connect } from "../../src/promise/index.js"
 import type { RealCache } from "../../src/promise/index.js"
+import type { Internals } from "../../src/testing/promise/Api.js"
 import { simulate } from "../../src/testing/promise/index.js"
 
 const OPTIONS = { prefix: "p:", ttl: "1h", onError: () => {} } as const
@@ -182,3 +187,147 @@ it("a refresh, and a miss that would rather fail, wait for both writes", () =>
     expect(await millisOf(cache.cached({ ...OPTIONS, load }).refresh(2))).toBeGreaterThan(2_900)
     expect(load).toHaveBeenCalledTimes(2)
   }))
+
+describe("a caller that may have a deadline", () => {
+  const signalled = () => ({ signal: new AbortController().signal })
+
+  it.each(["load", "loadMany"])(
+    "waits a second for a repeated miss, and %s runs once for each call",
+    (name) =>
+      withSlowWrites(2_000, async ({ cache }) => {
+        let loads = 0
+        const loaders = { load: () => ++loads, loadMany: () => (loads++, new Map()) }
+        const { getMany } = cache.cached({ ...OPTIONS, [name]: loaders[name as "load"] })
+        for (let round = 0; round < 3; round++) {
+          expect(await millisOf(getMany([1, 2], signalled()))).toBeLessThan(PATIENCE_MILLIS)
+          await sleep(6_000)
+        }
+        expect(loads).toBe(name === "load" ? 6 : 3)
+      })
+  )
+
+  it.each(["Effect 3", "Effect 4"])(
+    "waits a second in %s",
+    (name) =>
+      withSlowWrites(0, async ({ delay, url }) => {
+        const options = { prefix: "p:", ttl: 3_600_000, onError: () => {} }
+        const three = RaftCache.cached({ ...options, load: Effect.succeed<number> })
+        const four = RaftCache4.cached({ ...options, load: Effect4.succeed<number> })
+        const runtime3 = ManagedRuntime.make(RaftCache.layerClient({ at: url }))
+        const runtime4 = ManagedRuntime4.make(RaftCache4.layerClient({ at: url }))
+        const get = (id: number) =>
+          name === "Effect 3"
+            ? runtime3.runPromise(three.get(id))
+            : runtime4.runPromise(four.get(id))
+        const others = setInterval(() => void get(Date.now()).catch(() => {}), 200)
+        await slowDown(delay, 2_000)
+        await get(1).then(() => sleep(6_000))
+        expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
+        clearInterval(others)
+        await Promise.all([runtime3.dispose(), runtime4.dispose()])
+      })
+  )
+
+  it("waits a second beside a caller without a signal", () =>
+    withSlowWrites(3_500, async ({ cache }) => {
+      const load = vi.fn<() => string>(() => "tea")
+      const { get } = cache.cached({ ...OPTIONS, load })
+      await get(1).then(() => sleep(10_000))
+      const patient = get(1)
+      await sleep(1_500)
+      expect(await millisOf(get(1, signalled()))).toBeLessThan(PATIENCE_MILLIS)
+      expect([await patient, load.mock.calls.length]).toEqual(["tea", 2])
+    }))
+
+  it("with staleFor, shares one load with the others of its second", () =>
+    withSlowWrites(2_000, async ({ cache }) => {
+      const load = vi.fn<() => Promise<unknown>>(() => sleep(20))
+      const { get } = cache.cached({ ...STALE, load })
+      await Promise.all([1, 1, 1].map((id) => get(id, signalled())))
+      expect(load).toHaveBeenCalledTimes(1)
+    }))
+
+  it.each([[1_300, 600], [2_000, 20]])(
+    "stores a hot key with writes of %i ms and loads of %i ms, each within its call",
+    (millis, loadMillis) =>
+      withSlowWrites(millis, async ({ cache }) => {
+        const waiting = new Set<object>()
+        let strays = 0
+        const { get } = cache.cached({
+          ...OPTIONS,
+          key: () => "hot",
+          load: (id: object) => sleep(loadMillis).then(() => strays += Number(!waiting.has(id)))
+        })
+        const call = async (id = {}) => {
+          waiting.add(id)
+          const waited = await millisOf(get(id, signalled()))
+          return (waiting.delete(id), waited)
+        }
+        const waits = await Promise.all(
+          Array.from({ length: 40 }, (_, at) => sleep(200 * at).then(() => call()))
+        )
+        expect(Math.max(...waits)).toBeLessThan(2_000)
+        expect([await cache.ttl("p:hot"), strays]).toEqual([expect.any(Number), 0])
+      })
+  )
+
+  it("takes over a claim that arrives during the load of an earlier caller", () =>
+    withSlowWrites(1_300, async ({ cache }) => {
+      let loads = 0
+      const { get } = cache.cached({ ...OPTIONS, load: () => sleep(600).then(() => ++loads) })
+      await Promise.all([0, 1_200].map((millis) => sleep(millis).then(() => get(1, signalled()))))
+      await sleep(3_000)
+      expect([await get(1), loads]).toEqual([2, 2])
+    }))
+
+  it("leaves no claim that blocks another process or a refresh", () =>
+    withSlowWrites(2_000, async ({ cache, delay, url }) => {
+      const options = { ...OPTIONS, load: () => "tea" }
+      const { get, refresh } = cache.cached(options)
+      await Promise.all([1, 2].map((id) => get(id, signalled())))
+      delay.millis = 0
+      expect(await millisOf(refresh(1))).toBeLessThan(2_500)
+      await sleep(2_000)
+      expect(await millisOf((await connect(url)).cached(options).get(2))).toBeLessThan(100)
+    }))
+
+  it("does not wait for the fill after a claim of almost a second, which close still stores", () =>
+    withSlowWrites(900, async ({ cache, url }) => {
+      const load = vi.fn<() => Promise<string>>(() => sleep(200).then(() => "tea"))
+      const { get } = cache.cached({ ...OPTIONS, load })
+      expect(await millisOf(get(1))).toBeGreaterThan(1_900)
+      expect(await millisOf(get(2, signalled()))).toBeLessThan(PATIENCE_MILLIS)
+      await cache.close()
+      await (await connect(url)).cached({ ...OPTIONS, load }).get(2)
+      expect(load).toHaveBeenCalledTimes(2)
+    }))
+
+  it("still waits in cachedCalls, in a refresh, and if it would rather fail", () =>
+    withSlowWrites(1_500, async ({ cache }) => {
+      const options = { ...OPTIONS, load: () => "tea" }
+      const [calls, ...others] = await Promise.all([
+        cache.cachedCalls(OPTIONS).get("1", options.load, signalled()),
+        cache.cached(options).refresh(2, signalled()),
+        cache.cached({ ...options, ifUnavailable: "fail" }).get(3, signalled())
+      ].map((call) => millisOf(call)))
+      expect(calls).toBeGreaterThan(1_900)
+      expect(Math.min(...others)).toBeGreaterThan(2_900)
+    }))
+
+  it("meets a deadline of 2 s with fsyncs of 900 ms, also for keys that have just expired", () =>
+    simulate({ seed: 1, faults: [] }, async (cluster) => {
+      const { delay } = (cluster as typeof cluster & Internals)["~raftcache/internals"]
+      const cache = await connect(cluster.url)
+      const { get } = cache.cached({ ...OPTIONS, ttl: "10s", load: () => sleep(20) })
+      const call = (id: number) => get(id, { signal: AbortSignal.timeout(2_000) })
+      const paced = (count: number, millis: number, work: (at: number) => Promise<unknown>) =>
+        Array.from({ length: count }, (_, at) => sleep(millis * at).then(() => work(at)))
+      const calls = Promise.allSettled([
+        ...paced(10, 300, (id) => call(id).then(() => sleep(10_010)).then(() => call(id))),
+        ...paced(75, 200, (at) => call(100 + at))
+      ])
+      await sleep(4_000)
+      for (const node of cluster.nodes) await delay!(node, { syncMillis: 900 })
+      expect((await calls).filter(({ status }) => status === "rejected")).toEqual([])
+    }))
+})

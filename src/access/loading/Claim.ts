@@ -64,7 +64,9 @@ export class Claim {
   readonly #cluster: Cluster
   readonly #batches: Batches
   readonly #key: Key
-  readonly #tell: Tell
+  /** All that it has told, for a flight that takes it over. */
+  readonly #news: Array<Event | Failure> = []
+  #listener: Tell | undefined
   #asked: Request | undefined
   /** Undefined unless the claim is held. */
   #token: number | undefined
@@ -72,17 +74,31 @@ export class Claim {
   #isReleased = false
   #isExpiryTaken = false
 
-  constructor(cluster: Cluster, batches: Batches, { arrival, key, mode }: Asking, tell: Tell) {
+  constructor(cluster: Cluster, batches: Batches, { arrival, key, mode }: Asking) {
     this.arrival = arrival
     this.#cluster = cluster
     this.#batches = batches
     this.#key = key
-    this.#tell = tell
     batches.addClaim(() => this.#isReleased ? undefined : this.#request(mode))
   }
 
   get isQueued(): boolean {
     return this.#asked === undefined
+  }
+
+  get isAnswered(): boolean {
+    return this.#isAnswered
+  }
+
+  /** Whether it has been refused, or has ended. */
+  get isOver(): boolean {
+    return this.#news.some(({ _tag }) => _tag !== "Claimed" && _tag !== "Granted")
+  }
+
+  /** From now on it tells `tell`, beginning with all earlier news. */
+  passTo(tell: Tell): void {
+    this.#listener = tell
+    for (const news of this.#news) tell(news)
   }
 
   /** Returns true once, after the claim has expired during a pause of this process. */
@@ -116,6 +132,11 @@ export class Claim {
     this.#batches.addEnding(() => ({ command, answer: () => this.release() }))
   }
 
+  #tell(news: Event | Failure): void {
+    this.#news.push(news)
+    this.#listener?.(news)
+  }
+
   #request(mode: Mode): Write | undefined {
     const { claimMillis: ttlMillis, leases } = this.#cluster
     let isRefused = false
@@ -140,7 +161,11 @@ export class Claim {
       if (isRefused) return
       const reply = isBatched && outcome._tag === "Done" && EncodedReply.read(outcome.answer)
       const revision = reply && reply._tag === "Integer" ? Number(reply.value) : undefined
-      this.#tell({ _tag: "Claimed", revision })
+      this.#tell({
+        _tag: "Claimed",
+        revision,
+        wasSlow: this.#cluster.outages.slowWrites.areTwoSlow
+      })
     }
     return command && { command, answer }
   }

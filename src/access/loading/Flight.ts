@@ -57,6 +57,8 @@ export interface State {
   readonly waitsLeft: number
   /** Whether the claim was lost by the time, and not by a write of the key. */
   readonly isLate: boolean
+  /** Whether its claim took so long that a second such write could exceed a deadline. */
+  readonly hadSlowClaim: boolean
   /** Whether later callers should not wait for its load: it is slow, or will not be stored. */
   readonly hasLapsed: boolean
   /** Whether it goes on without callers, only to store the value. */
@@ -76,13 +78,13 @@ export type Event =
     readonly revision: number
   }
   /** The cluster has the request for the claim. Older nodes do not tell the key's revision. */
-  | { readonly _tag: "Claimed"; readonly revision: number | undefined }
+  | { readonly _tag: "Claimed"; readonly revision: number | undefined; readonly wasSlow: boolean }
   | { readonly _tag: "Granted"; readonly token: number }
   /** The claim has ended, or the wait for it. */
   | { readonly _tag: "Lost"; readonly isLate: boolean }
   /** `maxWait` has passed since the flight began to wait. */
   | { readonly _tag: "WaitedOut" }
-  /** The flight has lasted another second, and the writes of the cluster are slow. */
+  /** Writes are slow, and the flight or a hurried caller has waited another second. */
   | {
     readonly _tag: "Slow"
     readonly trouble: Trouble
@@ -123,10 +125,10 @@ export type Action =
   | { readonly _tag: "Lapse" | "Yield" }
   /** The result goes only to the caller that has begun the flight. */
   | { readonly _tag: "Isolate" }
-  /** Notes that a miss of the key has not waited for its slow claim. */
+  /** Leaves the slow claim to the next flight of the key, and notes that the key was missed. */
   | { readonly _tag: "Forgo" }
-  /** Gives callers the loaded value while it is still being written. */
-  | { readonly _tag: "ServeEarly" }
+  /** Gives callers the loaded value while it is still being written, but never a refresh. */
+  | { readonly _tag: "ServeEarly"; readonly callers: "All" | "Hurried" }
   /** Begins a load without a claim for the callers that wait for no running load. */
   | { readonly _tag: "Relieve"; readonly trouble: Trouble }
   /** Gives callers the value that was found, or was stored, or was only loaded. */
@@ -157,6 +159,7 @@ export const initial = (purpose: Purpose, mayWait: boolean): State => ({
   mode: "Wait",
   waitsLeft: mayWait ? WAITS : 0,
   isLate: false,
+  hadSlowClaim: false,
   hasLapsed: false,
   isBackground: purpose === "Revalidation",
   leastToken: 0
@@ -219,7 +222,9 @@ const slowClaim = (state: State, event: Event & { _tag: "Slow" }): Step => {
   // Without callers to slow them down, queued claims would pile up.
   if (purpose === "Miss" && event.isQueued) return bypass(state, reportOf(trouble))
   if (purpose === "Miss" && event.loadsWithinCall) {
-    return event.awaitsClaim ? stay(state) : bypass(state, { _tag: "Forgo" }, reportOf(trouble))
+    if (event.awaitsClaim) return stay(state)
+    const [next, actions] = bypass(state, reportOf(trouble))
+    return [next, [{ _tag: "Forgo" }, ...actions]]
   }
   return [{ ...state, isBackground: purpose !== "Refresh" }, [{ _tag: "Relieve", trouble }]]
 }
@@ -233,7 +238,10 @@ const beforeLoad = (state: State, event: Event): Step => {
         ? end(state, RELEASE, { _tag: "Serve", value: "Found" })
         : proceed({ ...state, revision: event.revision })
     case "Claimed":
-      return event.revision === state.revision ? proceed(state) : look(state)
+      return (event.revision === state.revision ? proceed : look)({
+        ...state,
+        hadSlowClaim: event.wasSlow
+      })
     case "Granted":
       return (phase === "Waiting" ? proceed : stay)({ ...state, claim: event.token })
     case "Lost": {
@@ -269,6 +277,13 @@ const notStored = (state: State, ...actions: ReadonlyArray<Action>): Step => {
 const overtaken = (state: State): Step =>
   state.leastToken === 0 ? notStored(state) : [{ ...state, phase: "Checking" }, [{ _tag: "Look" }]]
 
+const store = (state: State, token: number): Step => {
+  const early: ReadonlyArray<Action> = state.hadSlowClaim
+    ? [{ _tag: "ServeEarly", callers: "Hurried" }]
+    : []
+  return [{ ...state, phase: "Storing" }, [{ _tag: "Store", token }, ...early]]
+}
+
 const remove = (state: State, action: Action): Step => [
   { ...state, phase: "Storing", leastToken: 0 },
   [action]
@@ -299,7 +314,7 @@ const loading = (state: State, event: Event): Step => {
       return idChanged(state)
     case "Loaded":
       if (typeof token !== "number") return (event.isStorable ? overtaken : notStored)(state)
-      if (event.isStorable) return [{ ...state, phase: "Storing" }, [{ _tag: "Store", token }]]
+      if (event.isStorable) return store(state, token)
       return purpose === "Miss" ? notStored(state) : remove(state, { _tag: "Remove", token })
     case "LoadFailed":
       return end(state, SHARE, ...paused(state), { _tag: "Fail" })
@@ -323,10 +338,11 @@ const afterLoad = (state: State, event: Event): Step => {
         : event.token > state.leastToken
       return isSettled ? notStored(state) : remove(state, { _tag: "Remove" })
     }
-    case "Slow": {
-      const relieve: Action = { _tag: "Relieve", trouble: event.trouble }
-      return [state, state.purpose === "Refresh" ? [relieve] : [{ _tag: "ServeEarly" }, relieve]]
-    }
+    case "Slow":
+      return [state, [{ _tag: "ServeEarly", callers: "All" }, {
+        _tag: "Relieve",
+        trouble: event.trouble
+      }]]
     case "Bypassed":
       return notStored(state)
     case "Written":

@@ -31,6 +31,12 @@ export const LATE: Failure = {
   timedOut: true
 }
 
+export const OVERLOADED: Failure = {
+  _tag: "Refused",
+  reason: "Overloaded",
+  busy: "the writes of the cluster take over a second"
+}
+
 export interface Parts {
   readonly hasLeader: () => boolean
   readonly access: Pick<Access, "read">

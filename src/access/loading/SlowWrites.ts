@@ -10,10 +10,15 @@ export class SlowWrites {
   readonly #writes = new Set<{ readonly at: number }>()
   readonly #waits = new Map<() => void, number>()
   #now = 0
-  #wasLastSlow = false
+  #lastTicks = 0
 
   constructor(limitTicks: number) {
     this.#limitTicks = limitTicks
+  }
+
+  /** Whether two writes like the one that was answered last would together be slow. */
+  get areTwoSlow(): boolean {
+    return 2 * this.#lastTicks > this.#limitTicks
   }
 
   /** Call the result when the write is answered. */
@@ -22,7 +27,7 @@ export class SlowWrites {
     this.#writes.add(write)
     return () => {
       this.#writes.delete(write)
-      this.#wasLastSlow = this.#isOld(write.at)
+      this.#lastTicks = this.#now - write.at
     }
   }
 
@@ -35,7 +40,7 @@ export class SlowWrites {
   tick(): void {
     this.#now++
     const [oldest] = this.#writes
-    if (!this.#wasLastSlow && !(oldest && this.#isOld(oldest.at))) return
+    if (this.#lastTicks <= this.#limitTicks && !(oldest && this.#isOld(oldest.at))) return
     for (const [onSlow, at] of this.#waits) {
       if (!this.#isOld(at)) return
       this.#waits.delete(onSlow)

@@ -137,6 +137,7 @@ const ask = <R>(bound: Bound<R>, ids: Iterable<unknown>, isRefresh: boolean) =>
           isRefresh,
           reads,
           timeoutMillis: timeout,
+          mayAbort: true,
           parent: Context.get(fiber.currentContext, CurrentLoad),
           enter: AsyncContext.current(),
           load: loadOf(bound, runtime),

@@ -211,6 +211,8 @@ export class LoadProgram {
       isRefresh,
       reads: undefined,
       timeoutMillis: dice.chance(100) ? dice.between(1, 50) : undefined,
+      // Callers of both kinds meet on each key, without a further draw.
+      mayAbort: keys.length % 2 === 1,
       parent: undefined,
       enter: (work) => work(),
       load: (ids, load, answer) => {

@@ -5,21 +5,34 @@ import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 
 const trouble = { _tag: "Unavailable" } as const
 
+const slow = {
+  _tag: "Slow",
+  trouble,
+  isQueued: false,
+  loadsWithinCall: true,
+  awaitsClaim: false
+} as const
+
 /** The key had the revision 1 at the lookup, and has 2 once it has changed. */
 const EVENTS = {
   missing: { _tag: "Looked", value: "Missing", revision: 1 },
   "missing again": { _tag: "Looked", value: "Missing", revision: 2 },
   stale: { _tag: "Looked", value: "Stale", revision: 1 },
   fresh: { _tag: "Looked", value: "Fresh", revision: 1 },
-  unchanged: { _tag: "Claimed", revision: 1 },
-  changed: { _tag: "Claimed", revision: 2 },
-  "old node": { _tag: "Claimed", revision: undefined },
+  unchanged: { _tag: "Claimed", revision: 1, wasSlow: false },
+  "slowly unchanged": { _tag: "Claimed", revision: 1, wasSlow: true },
+  changed: { _tag: "Claimed", revision: 2, wasSlow: false },
+  "old node": { _tag: "Claimed", revision: undefined, wasSlow: false },
   granted: { _tag: "Granted", token: 7 },
   lost: { _tag: "Lost", isLate: false },
   late: { _tag: "Lost", isLate: true },
   "waited out": { _tag: "WaitedOut" },
   down: { _tag: "Failed", trouble, isFatal: false },
   fatal: { _tag: "Failed", trouble, isFatal: true },
+  slow,
+  "slow queued": { ...slow, isQueued: true },
+  "slow awaited": { ...slow, awaitsClaim: true },
+  "slow with staleFor": { ...slow, loadsWithinCall: false },
   bypassed: { _tag: "Bypassed" },
   overdue: { _tag: "Overdue" },
   "id changed": { _tag: "IdChanged" },
@@ -35,7 +48,10 @@ const EVENTS = {
 } satisfies Record<string, Event>
 
 const textOf = (action: Action): string =>
-  [action._tag, ...["mode", "value", "mishap"].flatMap((name) => Reflect.get(action, name) ?? [])]
+  [
+    action._tag,
+    ...["mode", "value", "mishap", "callers"].flatMap((name) => Reflect.get(action, name) ?? [])
+  ]
     .join(" ")
 
 /** The actions that the last of these events causes. */
@@ -101,6 +117,21 @@ describe("a miss", () => {
     expect(after(`${waits}, granted, lost, missing`)).toBe("Release, Load")
     expect(after("missing", "Miss", false)).toBe("Release, Claim Beside")
   })
+})
+
+describe("a miss on a slow cluster", () => {
+  it.each([
+    ["leaves its claim to the next", "missing, slow", "Forgo, Release, Report Unavailable, Load"],
+    ["drops a claim that is not sent", "missing, slow queued", "Release, Report Unavailable, Load"],
+    ["waits for a claim that is worth it", "missing, slow awaited", ""],
+    ["goes on in the background if it may", "missing, slow with staleFor", "Relieve"],
+    ["does not wait for its fill", `${CLAIMED}, loaded, slow`, "ServeEarly All, Relieve"],
+    [
+      "spares hurried callers a second slow write",
+      "missing, granted, slowly unchanged, loaded",
+      "Store, ServeEarly Hurried"
+    ]
+  ])("%s", (_, events, actions) => expect(after(events)).toBe(actions))
 })
 
 describe("a revalidation", () => {
