@@ -107,5 +107,42 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "promise/Refreshes.medium.test.ts",
       name: "freezes are counted anew for each value of a key"
     }
+  },
+  {
+    id: "BG10",
+    title: "close waits for a refresh that is queued behind another process",
+    source: "raftcache 1b1a4129",
+    file: "access/loading/Refreshes.ts",
+    find: "onClose?.()",
+    replace: "void onClose",
+    test: {
+      file: "promise/Refreshes.medium.test.ts",
+      name: "cached close 500 ms after a stale read leaves the refresh to another process"
+    }
+  },
+  {
+    id: "BG11",
+    title: "close waits for a refresh that queues behind another process meanwhile",
+    source: "raftcache 1b1a4129",
+    file: "access/loading/Flights.ts",
+    find: "if (this.#cluster.refreshes.isClosing) this.#reviewLater(flight.line)",
+    replace: "",
+    test: {
+      file: "promise/Refreshes.medium.test.ts",
+      name: "cached close 0 ms after a stale read leaves the refresh to another process"
+    }
+  },
+  {
+    id: "BG12",
+    title: "close drops a refresh whose claim is granted, but waits for a renewal",
+    source: "analysis",
+    file: "access/loading/Claim.ts",
+    find: " && this.#asked!.token === 0",
+    replace: "",
+    test: {
+      file: "promise/SlowCluster.medium.test.ts",
+      name:
+        "close waits for a refresh whose claim is granted, but too late to be used before a renewal"
+    }
   }
 ]

@@ -20,8 +20,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A slow claim is dropped when its callers are served",
     source: "analysis",
     file: "access/loading/Flights.ts",
-    find: "flight.state.isBackground) continue",
-    replace: "flight.state.purpose === \"Revalidation\") continue",
+    find: "state.isBackground && !isLeft",
+    replace: "state.purpose === \"Revalidation\" && !isLeft",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
       name:

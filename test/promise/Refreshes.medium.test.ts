@@ -1,5 +1,5 @@
 /** The refresh of a stale value in a process that closes its client or is frozen. In virtual time. */
-import { describe, expect, it } from "vitest"
+import { describe, expect, it, vi } from "vitest"
 import { REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.js"
 import { connect } from "../../src/promise/index.js"
 import type { RealCache } from "../../src/promise/index.js"
@@ -67,6 +67,31 @@ describe.each(READERS)("%s", (_, reader) => {
           expect([await stored(), warnings]).toEqual(["undefined", []])
         })
     )
+
+    it.each([0, 500])(
+      "%i ms after a stale read leaves the refresh to another process",
+      (millis) =>
+        withStaleValue(async ({ open, stored, warnings }) => {
+          const [server, cache] = [await open(), await open()]
+          await reader(server, () => after(4_000))().then(() => after(100))
+          const load = vi.fn<Load>(never)
+          await reader(cache, load)()
+          if (millis > 0) await after(millis)
+          expect([await secondsToClose(cache), load.mock.calls, warnings]).toEqual([0, [], []])
+          expect(await after(4_000).then(stored)).toBe("new")
+        })
+    )
+
+    it("leaves nothing behind that blocks a refresh after the other process has died", () =>
+      withStaleValue(async ({ cluster, open, stored }) => {
+        await cluster.on("server", async () => reader(await open(), never)())
+        const cache = await after(100).then(open)
+        await reader(cache, never)().then(() => cluster.crash("server"))
+        expect(await secondsToClose(cache)).toBe(0)
+        const next = await after(3_500).then(open)
+        await reader(next, () => after(1_000))()
+        expect([await secondsToClose(next), await stored()]).toEqual([1, "new"])
+      }))
 
     it("gives a refresh only the request timeout, and reports that", () =>
       withStaleValue(async ({ open, warnings }) => {

@@ -33,6 +33,14 @@ interface Setting {
   readonly delay: { millis: number }
 }
 
+const slowDown = async (delay: Setting["delay"], millis: number) => {
+  while (delay.millis < millis) {
+    delay.millis += 100
+    await sleep(200)
+  }
+  await sleep(millis)
+}
+
 /** Misses of other keys go on meanwhile, so that the cluster never seems to be silent. */
 const withSlowWrites = (millis: number, test: (setting: Setting) => Promise<void>) => {
   const { turn } = Loop.prototype
@@ -51,11 +59,7 @@ const withSlowWrites = (millis: number, test: (setting: Setting) => Promise<void
     const cache = await connect(url)
     const others = cache.cached({ ...OPTIONS, prefix: "other:", load: () => "tea" })
     setInterval(() => void others.get(Date.now()).catch(() => {}), 200)
-    while (delay.millis < millis) {
-      delay.millis += 100
-      await sleep(200)
-    }
-    await sleep(millis)
+    await slowDown(delay, millis)
     await test({ cache, url, delay })
   })
 }
@@ -154,6 +158,18 @@ it("a miss does not wait for a slow fill, which is stored although the cache clo
     await cache.close()
     await (await connect(url)).cached({ ...OPTIONS, load }).get(1)
     expect(load).toHaveBeenCalledTimes(1)
+  }))
+
+it("close waits for a refresh whose claim is granted, but too late to be used before a renewal", () =>
+  withSlowWrites(0, async ({ cache, delay, url }) => {
+    const options = { ...STALE, ttl: "1s" } as const
+    await cache.cached({ ...options, load: () => "old" }).get(1)
+    await slowDown(delay, 3_100)
+    await cache.cached({ ...options, load: () => "new" }).get(1)
+    await sleep(400)
+    delay.millis = 0
+    await cache.close()
+    expect(await (await connect(url)).cached({ ...options, load: () => "" }).get(1)).toBe("new")
   }))
 
 it("a render of Next.js waits for its claim, because it cannot be repeated", () =>

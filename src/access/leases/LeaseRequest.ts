@@ -37,6 +37,8 @@ export interface Request {
   readonly number: number
   /** Whether the write of the request has been answered. */
   readonly isApplied: boolean
+  /** Above 0 once the cluster has granted it, even if its caller still waits for a renewal. */
+  readonly token?: number
   /** Whether it has ended because this process was paused, and so sent no renewal in time. */
   readonly hasExpired?: boolean
 }

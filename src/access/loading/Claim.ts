@@ -90,6 +90,11 @@ export class Claim {
     return this.#isAnswered
   }
 
+  /** Whether it is queued behind the claim of another load. A grant precedes the answer. */
+  get isBlocked(): boolean {
+    return this.#isAnswered && this.#asked!.token === 0
+  }
+
   /** Whether it has been refused, or has ended. */
   get isOver(): boolean {
     return this.#news.some(({ _tag }) => _tag !== "Claimed" && _tag !== "Granted")

@@ -23,8 +23,8 @@ export const FROZEN = `this process was frozen or blocked during ${EXPIRIES} att
 export class Refreshes {
   /** Each with the function that reports it. */
   readonly #running = new Map<object, (why: string) => void>()
-  /** The running refreshes that a closing client waits for. */
-  readonly #awaited = new Set<object>()
+  /** The running refreshes that a closing client waits for, each with its `onClose`. */
+  readonly #awaited = new Map<object, (() => void) | undefined>()
   /** By revision and key, the oldest first. */
   readonly #expiries = new Map<string, number>()
   #onEnd: (() => void) | undefined
@@ -37,9 +37,9 @@ export class Refreshes {
     return this.#awaited.size > 0
   }
 
-  begin(refresh: object, report: (why: string) => void): void {
+  begin(refresh: object, report: (why: string) => void, onClose?: () => void): void {
     this.#running.set(refresh, report)
-    this.#awaited.add(refresh)
+    this.#awaited.set(refresh, onClose)
   }
 
   /** Its load has lasted `maxWait`, and may hang. A `close` that already waits for it goes on. */
@@ -55,6 +55,7 @@ export class Refreshes {
   /** The client begins to close. Calls `onEnd` after each refresh that it waits for. */
   close(onEnd: () => void): void {
     this.#onEnd = onEnd
+    for (const onClose of this.#awaited.values()) onClose?.()
   }
 
   /** The client waits no longer. */
