@@ -144,5 +144,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       name:
         "close waits for a refresh whose claim is granted, but too late to be used before a renewal"
     }
+  },
+  {
+    id: "BG13",
+    title: "The timer of maxWait runs during the computation of getOrSet",
+    source: "raftcache 1b1a4129",
+    file: "access/leases/SharedComputations.ts",
+    find: "if (deadline !== undefined) yield* Fiber.interrupt(deadline)",
+    replace: "",
+    test: {
+      file: "promise/CallLimits.test.ts",
+      name: "getOrSet ends the timer of maxWait before it computes"
+    }
   }
 ]
