@@ -28,7 +28,7 @@ describe("npm run harm", { timeout: 600_000 }, () => {
   it("prints the table of the working tree", () => {
     const { status, stdout } = harm(...ONLY)
     expect([status, stdout.split("\n").length]).toEqual([0, 4])
-    expect(stdout).toContain(`| ${ROW} | 0 | 0 | 0 | 0 | 0 | 5.`)
+    expect(stdout).toContain(`| ${ROW} | 0 | 0 | 0 | 0 | 0 | 4.`)
   })
 
   it("finds no difference to its own commit", () => {

@@ -104,7 +104,7 @@ const bullMq = (connectionOf, options) => {
   return Object.assign(program, { prepare: loadBullMq })
 }
 
-/** Each key is asked for again after 3 s, and expires after 4 s. */
+/** Each of so many keys is asked for again after 3 s, and expires after 4 s. */
 const KEYS = 15
 const LOAD_MILLIS = 20
 
@@ -112,8 +112,8 @@ const LOAD_MILLIS = 20
  * A cache in front of a source whose rows change. `open(cache, load)` returns `get` and
  * `invalidate` for ids.
  */
-const inFrontOfSource = (open) => async ({ beside, other, run, tally }) => {
-  const [rows, invalidated] = [Array(KEYS).fill(1), Array(KEYS).fill(1)]
+const inFrontOfSource = (open, keys = KEYS) => async ({ beside, other, run, tally }) => {
+  const [rows, invalidated] = [Array(keys).fill(1), Array(keys).fill(1)]
   const load = async (id) => {
     tally.add("loads")
     const row = rows[id]
@@ -123,28 +123,28 @@ const inFrontOfSource = (open) => async ({ beside, other, run, tally }) => {
   await run(async ({ connect }) => {
     const { get } = open(await connect(), load)
     tally.every(CALL_MILLIS, async (number) => {
-      const [id, least] = [number % KEYS, invalidated[number % KEYS]]
+      const [id, least] = [number % keys, invalidated[number % keys]]
       const result = await tally.call(() => get(id))
       if (result !== undefined) tally.add("wrong values", !(result.value >= least))
     })
   })
   const { invalidate } = open(other, load)
   beside(2 * WRITE_MILLIS, async (number) => {
-    const id = 7 * number % KEYS
+    const id = 7 * number % keys
     const row = ++rows[id]
     await invalidate(id)
     invalidated[id] = Math.max(invalidated[id], row)
   })
 }
 
-const cached = (options, deadlineMillis) =>
+const cached = (options, deadlineMillis, keys) =>
   inFrontOfSource((cache, load) => {
     const rows = cache.cached({ prefix: "row:", ttl: "4s", load, onError: ignore, ...options })
     return {
       get: (id) => rows.get(id, deadlineMillis && { signal: AbortSignal.timeout(deadlineMillis) }),
       invalidate: (id) => rows.invalidate(id)
     }
-  })
+  }, keys)
 
 const getOrSet = inFrontOfSource((cache, load) => ({
   get: (id) => cache.getOrSet(`row:${id}`, async () => `${await load(id)}`, { ttl: "4s" }),
@@ -164,16 +164,20 @@ const lock = async ({ beside, other, run, tally }) => {
 }
 
 const SCRIPT_MILLIS = 2_000
-const REPORT_MILLIS = 8_000
+/** Less than `maxWait`, after which a script would rightly load beside the server. */
+const REPORT_MILLIS = 4_000
 
-/** With `hasServer`, a server reads the same report, and has mostly begun its refresh. */
+/** With `hasServer`, a server refreshes a slow report whenever it is stale. */
 const script = (hasServer) => async ({ beside, other, run, tally }) => {
   const reportOf = (cache, load) =>
     cache.cached({ prefix: "report:", ttl: "1s", staleFor: "1h", load, onError: ignore })
   const millis = hasServer ? REPORT_MILLIS : LOAD_MILLIS
   await reportOf(other, async () => 1).get("sales")
-  const server = reportOf(other, () => sleep(millis).then(() => 1))
-  if (hasServer) beside(CALL_MILLIS, () => server.get("sales"))
+  if (hasServer) {
+    const server = reportOf(other, () => sleep(millis).then(() => 1))
+    void server.refresh("sales").catch(ignore)
+    beside(millis + CALL_MILLIS, () => server.refresh("sales"))
+  }
   const load = () => (tally.add("loads"), sleep(millis).then(() => 1))
   await run(({ connect }) =>
     tally.every(SCRIPT_MILLIS, async () => {
@@ -201,6 +205,7 @@ export const PROGRAMS = {
   ),
   "connect: cached": cached({}),
   "connect: cached, deadline": cached({}, 2_000),
+  "connect: cached, deadline, hot keys": cached({}, 2_000, 3),
   "connect: cached, staleFor": cached({ staleFor: "1h" }),
   "connect: cached, staleFor, deadline": cached({ staleFor: "1h" }, 2_000),
   "connect: getOrSet": getOrSet,
