@@ -110,41 +110,44 @@ const LOAD_MILLIS = 20
 
 /**
  * A cache in front of a source whose rows change. `open(cache, load)` returns `get` and
- * `invalidate` for ids.
+ * `invalidate` for ids. With `isShared`, another process loads the same keys.
  */
-const inFrontOfSource = (open, keys = KEYS) => async ({ beside, other, run, tally }) => {
-  const [rows, invalidated] = [Array(keys).fill(1), Array(keys).fill(1)]
-  const load = async (id) => {
-    tally.add("loads")
-    const row = rows[id]
-    await sleep(LOAD_MILLIS)
-    return row
-  }
-  await run(async ({ connect }) => {
-    const { get } = open(await connect(), load)
-    tally.every(CALL_MILLIS, async (number) => {
-      const [id, least] = [number % keys, invalidated[number % keys]]
-      const result = await tally.call(() => get(id))
-      if (result !== undefined) tally.add("wrong values", !(result.value >= least))
+const inFrontOfSource =
+  (open, { isShared, keys = KEYS, loadMillis = LOAD_MILLIS } = {}) =>
+  async ({ beside, other, run, tally }) => {
+    const [rows, invalidated] = [Array(keys).fill(1), Array(keys).fill(1)]
+    const load = async (id) => {
+      tally.add("loads")
+      const row = rows[id]
+      await sleep(loadMillis)
+      return row
+    }
+    await run(async ({ connect }) => {
+      const { get } = open(await connect(), load)
+      tally.every(CALL_MILLIS, async (number) => {
+        const [id, least] = [number % keys, invalidated[number % keys]]
+        const result = await tally.call(() => get(id))
+        if (result !== undefined) tally.add("wrong values", !(result.value >= least))
+      })
     })
-  })
-  const { invalidate } = open(other, load)
-  beside(2 * WRITE_MILLIS, async (number) => {
-    const id = 7 * number % keys
-    const row = ++rows[id]
-    await invalidate(id)
-    invalidated[id] = Math.max(invalidated[id], row)
-  })
-}
+    const { get, invalidate } = open(other, load)
+    if (isShared) beside(WRITE_MILLIS, (number) => get(number % keys))
+    beside(2 * WRITE_MILLIS, async (number) => {
+      const id = 7 * number % keys
+      const row = ++rows[id]
+      await invalidate(id)
+      invalidated[id] = Math.max(invalidated[id], row)
+    })
+  }
 
-const cached = (options, deadlineMillis, keys) =>
+const cached = (options, deadlineMillis, source) =>
   inFrontOfSource((cache, load) => {
     const rows = cache.cached({ prefix: "row:", ttl: "4s", load, onError: ignore, ...options })
     return {
       get: (id) => rows.get(id, deadlineMillis && { signal: AbortSignal.timeout(deadlineMillis) }),
       invalidate: (id) => rows.invalidate(id)
     }
-  }, keys)
+  }, source)
 
 const getOrSet = inFrontOfSource((cache, load) => ({
   get: (id) => cache.getOrSet(`row:${id}`, async () => `${await load(id)}`, { ttl: "4s" }),
@@ -205,7 +208,12 @@ export const PROGRAMS = {
   ),
   "connect: cached": cached({}),
   "connect: cached, deadline": cached({}, 2_000),
-  "connect: cached, deadline, hot keys": cached({}, 2_000, 3),
+  "connect: cached, deadline, hot keys": cached({}, 2_000, { keys: 3 }),
+  "connect: cached, slow source": cached({}, 10_000, {
+    isShared: true,
+    keys: 3,
+    loadMillis: 1_500
+  }),
   "connect: cached, staleFor": cached({ staleFor: "1h" }),
   "connect: cached, staleFor, deadline": cached({ staleFor: "1h" }, 2_000),
   "connect: getOrSet": getOrSet,

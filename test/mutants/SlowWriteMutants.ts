@@ -252,7 +252,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A spare claim that arrives during a load is dropped",
     source: "analysis",
     file: "access/loading/Lines.ts",
-    find: " || [...flights].some(({ state }) => !state.hasLapsed)",
+    find: " || [...flights].some(hasTaker)",
     replace: "",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
@@ -304,7 +304,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A caller with a signal waits for a slow lookup, and then for a slow claim",
     source: "raftcache 1b1a4129",
     file: "access/loading/Loader.ts",
-    find: "for (const key of this.#unseen.keys()) this.#seen(key, sighting)",
+    find: "if (this.#isLate) this.#hurry()",
     replace: "",
     test: {
       file: "promise/SlowCluster.medium.test.ts",

@@ -10,7 +10,7 @@ import { Loop } from "../../src/node/Loop.js"
 import { toTicks } from "../../src/node/Ticker.js"
 import { connect } from "../../src/promise/index.js"
 import type { RealCache } from "../../src/promise/index.js"
-import type { Internals } from "../../src/testing/promise/Api.js"
+import type { Cluster, Internals } from "../../src/testing/promise/Api.js"
 import { simulate } from "../../src/testing/promise/index.js"
 
 const OPTIONS = { prefix: "p:", ttl: "1h", onError: () => {} } as const
@@ -347,3 +347,59 @@ describe("a caller that may have a deadline", () => {
       expect((await calls).filter(({ status }) => status === "rejected")).toEqual([])
     }))
 })
+
+describe("with slow fsyncs", () => {
+  const withSignal = () => ({ signal: new AbortController().signal })
+  const delay = (cluster: Cluster, syncMillis: number) =>
+    Promise.all(
+      cluster.nodes.map((node) =>
+        (cluster as Cluster & Internals)["~raftcache/internals"].delay!(node, { syncMillis })
+      )
+    )
+
+  it("a claim that no caller waits for does not block another process during a long load", () =>
+    simulate({}, async (cluster) => {
+      const url = cluster.urlOf(await cluster.leader())
+      const load = (id: string) => sleep(id === "report" ? 4_000 : 0).then(() => id)
+      const [one, other] = [await connect(url), await connect(url)]
+        .map((cache) => cache.cached({ ...OPTIONS, load }))
+      await one!.get("first").then(() => delay(cluster, 800))
+      void one!.get("second")
+      await sleep(100)
+      void one!.get("report")
+      await sleep(1_200).then(() => delay(cluster, 0)).then(() => sleep(1_000))
+      expect(await millisOf(other!.get("report"))).toBeLessThan(4_100)
+    }))
+
+  it("close stores all values that getMany has returned before their writes", () =>
+    simulate({}, async (cluster) => {
+      const [cache, other] = [await connect(cluster.url), await connect(cluster.url)]
+      const ids = Array.from({ length: 400 }, (_, id) => id)
+      const loadMany = (wanted: ReadonlyArray<number>) =>
+        new Map(wanted.map((id) => [id, "x".repeat(10_000)]))
+      await delay(cluster, 280)
+      await cache.cached({ ...OPTIONS, loadMany }).getMany(ids, withSignal())
+      await cache.close()
+      expect(await other.keys.size(OPTIONS.prefix)).toBe(400)
+    }))
+})
+
+it("a caller with a signal waits for a slow hit, and spares the source", () =>
+  simulate({}, async (cluster) => {
+    const leader = await cluster.leader()
+    const follower = cluster.nodes.find((node) => node !== leader)!
+    const load = vi.fn((id: number) => id)
+    const cache = await connect(cluster.urlOf(follower))
+    const { get } = cache.cached({ ...OPTIONS, load })
+    await get(1)
+    const others = cache.cached({ ...OPTIONS, prefix: "other:", load: () => "tea" })
+    setInterval(() => void others.get(Date.now()), 200)
+    for (let linkMillis = 50; linkMillis <= 650; linkMillis += 50) {
+      await (cluster as Cluster & Internals)["~raftcache/internals"].delay!(follower, {
+        linkMillis
+      })
+      await sleep(400)
+    }
+    expect(await millisOf(get(1, { signal: new AbortController().signal }))).toBeGreaterThan(1_200)
+    expect(load).toHaveBeenCalledTimes(1)
+  }))

@@ -175,7 +175,9 @@ const compare = async ({ accepts, commit, pattern, seeds }) => {
     )
   }
   const limit = hasUnexecuted ? ", except perhaps in the listed lines" : ""
-  console.log(`The working tree behaves like ${commit}${limit}. Runs compared: ${compared}.`)
+  console.log(
+    `In these runs, the working tree behaves like ${commit}${limit}. Runs compared: ${compared}.`
+  )
   return 0
 }
 
