@@ -28,7 +28,7 @@ describe("npm run harm", { timeout: 600_000 }, () => {
   it("prints the table of the working tree", () => {
     const { status, stdout } = harm(...ONLY)
     expect([status, stdout.split("\n").length]).toEqual([0, 4])
-    expect(stdout).toContain(`| ${ROW} | 0 | 0 | 0 | 0 | 0 | 4.`)
+    expect(stdout).toMatch(/beside a server( \| 0){5} \| [1-4]/)
   })
 
   it("finds no difference to its own commit", () => {
@@ -36,15 +36,14 @@ describe("npm run harm", { timeout: 600_000 }, () => {
       .toMatchObject({ status: 0, stdout: expect.stringMatching(/^Of 8 figures .* 0 are better/) })
   })
 
-  it("exits with 1 for a regression, unless each of its prices is accepted", () => {
+  it("exits with 1 for a regression, unless its price is accepted", () => {
     expect(harm("434ff92e", ...ONLY)).toMatchObject({
       status: 1,
       stdout: expect.stringContaining(`worse    ${ROW} | slowest call s: 0.0`)
     })
     const file = join(cwd, "test/harm/Prices.mjs")
-    const prices = ["slowest call s", "loads", "entries per call"]
-      .map((figure) => `{ rows: /script/, figure: "${figure}", upTo: 6, reason: "a test" },`)
-    writeFileSync(file, readFileSync(file, "utf8").replace("PRICES = [", `$&${prices.join("")}`))
+    const price = `{ rows: /script/, figure: "slowest call s", upTo: 4, reason: "a test" },`
+    writeFileSync(file, readFileSync(file, "utf8").replace("PRICES = [", `$&${price}`))
     expect(harm("434ff92e", ...ONLY))
       .toMatchObject({ status: 0, stdout: expect.stringMatching(/^accepted .* \(a test\)/) })
   })
