@@ -230,8 +230,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "(own?.signal ?? caller) !==",
     replace: "own?.signal !==",
     test: {
-      file: "promise/SlowCluster.medium.test.ts",
-      name: "a caller that may have a deadline waits a second in Effect 4"
+      file: "effect4/SlowCluster.test.ts",
+      name: "a repeated miss of cached waits a second for a slow cluster"
     }
   },
   {

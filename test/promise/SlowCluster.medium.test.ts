@@ -1,68 +1,23 @@
 /** `cached` on a cluster that answers all writes, but late. In virtual time. */
 import { Effect, ManagedRuntime } from "effect"
-import { Effect as Effect4, ManagedRuntime as ManagedRuntime4 } from "effect-4"
 import { afterEach, describe, expect, it, vi } from "vitest"
 import * as Shelf from "../../src/api/Shelf.js"
-import { RaftCache as RaftCache4 } from "../../src/effect4/index.js"
 import { RaftCache } from "../../src/index.js"
-import type { Input } from "../../src/node/Input.js"
-import { Loop } from "../../src/node/Loop.js"
-import { toTicks } from "../../src/node/Ticker.js"
 import { connect } from "../../src/promise/index.js"
-import type { RealCache } from "../../src/promise/index.js"
 import type { Cluster, Internals } from "../../src/testing/promise/Api.js"
 import { simulate } from "../../src/testing/promise/index.js"
+import {
+  millisOf,
+  OPTIONS,
+  PATIENCE_MILLIS,
+  sleep,
+  slowDown,
+  withSlowWrites
+} from "./SlowWrites.js"
 
-const OPTIONS = { prefix: "p:", ttl: "1h", onError: () => {} } as const
 const STALE = { ...OPTIONS, staleFor: "1m" } as const
-const PATIENCE_MILLIS = 1_200
-
-const sleep = (millis: number) => new Promise((done) => setTimeout(done, millis))
-
-const millisOf = async (
-  work: Promise<unknown>,
-  from = Date.now()
-) => (await work, Date.now() - from)
 
 afterEach(() => void vi.restoreAllMocks())
-
-interface Setting {
-  readonly cache: RealCache & { readonly close: () => Promise<void> }
-  readonly url: string
-  /** The delay of the writes that arrive from now on. */
-  readonly delay: { millis: number }
-}
-
-const slowDown = async (delay: Setting["delay"], millis: number) => {
-  while (delay.millis < millis) {
-    delay.millis += 100
-    await sleep(200)
-  }
-  await sleep(millis)
-}
-
-/** Misses of other keys go on meanwhile, so that the cluster never seems to be silent. */
-const withSlowWrites = (millis: number, test: (setting: Setting) => Promise<void>) => {
-  const { turn } = Loop.prototype
-  const delay = { millis: 0 }
-  const held: Array<{ input: Input; until: number }> = []
-  vi.spyOn(Loop.prototype, "turn").mockImplementation(function(this: Loop, inputs, elapsed) {
-    const now = this.state.now + elapsed.ticks
-    const due = inputs.filter(({ _tag }) => _tag !== "Write")
-    for (const input of inputs) {
-      if (input._tag === "Write") held.push({ input, until: now + toTicks(delay.millis) })
-    }
-    while (held.length > 0 && held[0]!.until <= now) due.push(held.shift()!.input)
-    turn.call(this, due, elapsed)
-  })
-  return simulate({ nodes: 1 }, async ({ url }) => {
-    const cache = await connect(url)
-    const others = cache.cached({ ...OPTIONS, prefix: "other:", load: () => "tea" })
-    setInterval(() => void others.get(Date.now()).catch(() => {}), 200)
-    await slowDown(delay, millis)
-    await test({ cache, url, delay })
-  })
-}
 
 it.each([1_200, 2_000])(
   "with staleFor and writes of %i ms, a miss waits a second, and its key is stored later",
@@ -222,27 +177,18 @@ describe("a caller that may have a deadline", () => {
       })
   )
 
-  it.each(["Effect 3", "Effect 4"])(
-    "waits a second in %s",
-    (name) =>
-      withSlowWrites(0, async ({ delay, url }) => {
-        const options = { prefix: "p:", ttl: 3_600_000, onError: () => {} }
-        const three = RaftCache.cached({ ...options, load: Effect.succeed<number> })
-        const four = RaftCache4.cached({ ...options, load: Effect4.succeed<number> })
-        const runtime3 = ManagedRuntime.make(RaftCache.layerClient({ at: url }))
-        const runtime4 = ManagedRuntime4.make(RaftCache4.layerClient({ at: url }))
-        const get = (id: number) =>
-          name === "Effect 3"
-            ? runtime3.runPromise(three.get(id))
-            : runtime4.runPromise(four.get(id))
-        const others = setInterval(() => void get(Date.now()).catch(() => {}), 200)
-        await slowDown(delay, 2_000)
-        await get(1).then(() => sleep(6_000))
-        expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
-        clearInterval(others)
-        await Promise.all([runtime3.dispose(), runtime4.dispose()])
-      })
-  )
+  it("waits a second in Effect 3", () =>
+    withSlowWrites(0, async ({ delay, url }) => {
+      const { get } = RaftCache.cached({ ...OPTIONS, ttl: 3_600_000, load: Effect.succeed<number> })
+      const runtime = ManagedRuntime.make(RaftCache.layerClient({ at: url }))
+      const run = (id: number) => runtime.runPromise(get(id))
+      const others = setInterval(() => void run(Date.now()).catch(() => {}), 200)
+      await slowDown(delay, 2_000)
+      await run(1).then(() => sleep(6_000))
+      expect(await millisOf(run(1))).toBeLessThan(PATIENCE_MILLIS)
+      clearInterval(others)
+      await runtime.dispose()
+    }))
 
   it("waits a second beside a caller without a signal", () =>
     withSlowWrites(3_500, async ({ cache }) => {
@@ -388,7 +334,7 @@ it("a caller with a signal waits for a slow hit, and spares the source", () =>
   simulate({}, async (cluster) => {
     const leader = await cluster.leader()
     const follower = cluster.nodes.find((node) => node !== leader)!
-    const load = vi.fn((id: number) => id)
+    const load = vi.fn<(id: number) => number>((id) => id)
     const cache = await connect(cluster.urlOf(follower))
     const { get } = cache.cached({ ...OPTIONS, load })
     await get(1)

@@ -32,23 +32,20 @@ const whole = (term: number) => [
   /n1 .* state ([0-9a-f]{16})\nn2 .* state \1\nn3 .* state \1\n/
 ]
 
-/** The first election of this seed is a split vote, which takes a term and some lines more. */
-const SPLIT_VOTE = 2
-
 const texts = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11].map((seed) =>
   [seed, Demo.describe(Demo.simulate(seed, 3))] as const
 )
 
 describe("raftcache demo", () => {
-  it.each(texts)("prints a complete story for seed %i, in short lines", (seed, text) => {
+  it.each(texts)("prints a complete story for seed %i, in short lines", (_, text) => {
     let rest = text
-    for (const part of whole(seed === SPLIT_VOTE ? 2 : 1)) {
+    for (const part of whole(1)) {
       const found = part.exec(rest)
       assert.isNotNull(found, `${part} is not in what follows:\n${rest}`)
       rest = rest.slice(found!.index + found![0].length)
     }
     for (const line of text.split("\n")) assert.isAtMost(line.length, DemoStory.COLUMNS_LIMIT, line)
-    assert.isAtMost(text.split("\n").length, seed === SPLIT_VOTE ? 65 : 60)
+    assert.isAtMost(text.split("\n").length, 60)
   })
 
   it("prints the same story for the same seed, and another one for another seed", () => {
