@@ -79,7 +79,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A follower sends no receipt for a long message",
     source: "analysis",
     file: "raft/replication/Congestion.ts",
-    find: "Steps.sendWhenDurable(step, from, receipt, 0)",
+    find: "sendReceipt(step, from)",
     replace: ""
   },
   {

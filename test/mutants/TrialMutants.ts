@@ -108,7 +108,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "J12",
     "A verdict counts before it is committed",
     "node/ApplySteps.ts",
-    "Math.min(commit, stable)",
+    "Durability.applicable(state)",
     "log.last"
   ),
   own(

@@ -15,8 +15,8 @@ describe("a step of the core is refused", () => {
     ["the applied index has gone back", { applied: 2 }],
     ["a committed entry is cut off", { log: log.truncate(3) }],
     ["an entry beyond the log counts as durable", { stable: 6 }],
-    ["an entry is applied that is not both committed and durable", { applying: 4 }],
-    ["an entry is applied that is not both committed and durable", { stable: 2 }],
+    ["an entry is applied that is not committed", { applying: 4 }],
+    ["an entry is applied that is not durable", { stable: 2 }],
     ["a snapshot covers an entry", {
       snapshots: { ...snapshots, latest: { ...snapshots.latest, id: id(2, 4) } }
     }],
