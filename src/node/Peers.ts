@@ -33,13 +33,14 @@ export class Peers {
    * for each batch of inputs (Loop.ts), after all steps that can change the configuration.
    */
   turn(state: State): void {
-    const { commit, configuration, parting } = state
+    const { commit, configuration, parting, stable } = state
     if (configuration !== this.#configuration || parting !== this.#parting) {
       this.#configuration = configuration
       this.#parting = parting
       this.#network.setPeers(addressesOf(state), Configurations.featureLevel(configuration))
     }
-    if (configuration.index <= commit && configuration !== this.#lastCommitted) {
+    // After a crash, a log without the removal must not meet a new node under the removed id.
+    if (configuration.index <= Math.min(commit, stable) && configuration !== this.#lastCommitted) {
       this.#lastCommitted = configuration
       this.#membersCommitted(configuration.index, Configurations.members(configuration))
     }

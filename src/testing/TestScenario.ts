@@ -4,6 +4,7 @@
  * disks stall now and then, and clocks are a little wrong. The seed decides how much.
  */
 import type { Fault } from "../api/Faults.js"
+import * as MemoryShares from "../base/MemoryShares.js"
 import { defaults } from "../node/Timeouts.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
 import { LEASE_IDLE_TIMEOUTS } from "../raft/Limits.js"
@@ -61,7 +62,11 @@ export const make = ({ faults, nodes, seed }: Options): Scenario => {
     granularityMicros: 1,
     windowMicros: 0,
     ...defaults,
-    limits: { ...defaultLimits, leaseIdleTimeouts: LEASE_IDLE_TIMEOUTS },
+    limits: {
+      ...defaultLimits,
+      leaseIdleTimeouts: LEASE_IDLE_TIMEOUTS,
+      aheadBytes: MemoryShares.ample.logBytes
+    },
     segmentLimitBytes: 1 << 26,
     snapshotBlockBytes: 20_000,
     network: GOOD_NETWORK,

@@ -34,7 +34,7 @@ const wait: Task["begin"] = (words, _client, server, done) => {
   done((out) => out.integer(Math.floor(voters / 2)))
 }
 
-/** How often WAITAOF checks the log. It waits only if the log is synced once a second. */
+/** The pauses between the checks of WAITAOF double up to this length. Most syncs end at once. */
 const SYNC_POLL_MILLIS = 25
 
 /** The first sentence is that of Redis. */
@@ -73,14 +73,14 @@ const waitAof: Task["begin"] = (words, _client, { loop, syncedCopies }, done, si
   }
   const copies = syncedCopies()
   const deadlineMillis = loop.monotonicMillis() + waitMillis
-  const poll = (): void => {
+  const poll = (pauseMillis: number): void => {
     const leftMillis = deadlineMillis - loop.monotonicMillis()
     if (copies.isSyncedHere() || leftMillis <= 0 || signal.aborted) {
       return done((out) => writeCopies(copies, out))
     }
-    loop.after(Math.min(leftMillis, SYNC_POLL_MILLIS), poll)
+    loop.after(Math.min(leftMillis, pauseMillis, SYNC_POLL_MILLIS), () => poll(2 * pauseMillis))
   }
-  poll()
+  poll(1)
 }
 
 const none: Run = (_words, out) => out.array(0)
