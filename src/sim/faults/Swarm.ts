@@ -25,6 +25,7 @@ import type {
   Scenario,
   Schedule
 } from "./Scenario.js"
+import * as SwarmAhead from "./SwarmAhead.js"
 import * as SwarmAudits from "./SwarmAudits.js"
 import * as SwarmBatches from "./SwarmBatches.js"
 import * as SwarmBounds from "./SwarmBounds.js"
@@ -113,7 +114,10 @@ const SHORT_RUN_NODES = [[3, 7], [5, 2], [4, 1]] as const
  * const { faults, nodes } = Swarm.draw(7)
  * ```
  */
-export const draw = (seed: number, overrides: Overrides = {}): Scenario => {
+export const draw = (seed: number, overrides: Overrides = {}): Scenario =>
+  SwarmAhead.allow(Dice.make(seed, "ahead"), drawRun(seed, overrides))
+
+const drawRun = (seed: number, overrides: Overrides): Scenario => {
   const { application = cache } = overrides
   const shortRuns = Dice.make(seed, "storms")
   const wantsShort = shortRuns.chance(SHORT_RUNS_PER_MILLE)

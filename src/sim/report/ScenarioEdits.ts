@@ -61,6 +61,7 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "retentionFactor") }),
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "roundsPerTick") }),
   (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "narrowRoundTicks") }),
+  (scenario) => ({ ...scenario, limits: Struct.omit(scenario.limits, "aheadBytes") }),
   limit("appendBytes"),
   limit("inflightAppends"),
   limit("inflightBytes"),

@@ -64,9 +64,7 @@ export class AbdicationOracle implements StepOracle {
 
   check(stepped: Stepped): void {
     const { actions, after, after: { now, role, term }, before, event } = stepped
-    if (event._tag === "Persisted") {
-      this.#writes = this.#writes.filter(({ number }) => number > event.seq)
-    }
+    if (event._tag === "Persisted") this.#persisted(before, event.seq)
     for (const action of actions) {
       const last = action._tag === "Persist" ? action.append.at(-1)?.index : undefined
       if ("seq" in action) this.#writes.push({ number: action.seq, since: now, last })
@@ -96,6 +94,14 @@ export class AbdicationOracle implements StepOracle {
     if (now - (this.#rounds[0]?.since ?? now) > after.config.electionTimeoutTicks) {
       this.#world.marks.hit("leader stayed although its heartbeats were late")
     }
+  }
+
+  /** A leader with `Limits.aheadBytes` queues writes, so each counts from the end of the last. */
+  #persisted({ config, now, role }: State, seq: number): void {
+    const rest = this.#writes.filter(({ number }) => number > seq)
+    const wasQueued = role === "Leader" && config.limits.aheadBytes !== undefined &&
+      rest.length > 0 && rest.length < this.#writes.length
+    this.#writes = wasQueued ? rest.with(0, { ...rest[0]!, since: now }) : rest
   }
 
   #noteData(stepped: Stepped): void {
