@@ -24,6 +24,7 @@ export class Exploration {
   /** Ticks that pass on other nodes during one tick of this node. */
   readonly #slowness = new Map<NodeId, number>()
   #paused: Shell | undefined
+  #hung: Shell | undefined
 
   constructor(seed: number) {
     const dice = new Dice(seed)
@@ -55,7 +56,7 @@ export class Exploration {
     const dice = this.#dice
     switch (move) {
       case "heal":
-        this.#paused = undefined
+        this.#paused = this.#hung = undefined
         return this.#cluster.healAll()
       case "restart":
         return this.#restart()
@@ -78,10 +79,11 @@ export class Exploration {
   }
 
   /** Whether the move has an effect on this node. */
-  #isAble({ applying, state, writes }: Shell, move: Swarm.Move): boolean {
+  #isAble(shell: Shell, move: Swarm.Move): boolean {
+    const { applying, state, writes } = shell
     switch (move) {
       case "sync":
-        return writes.length > 0
+        return writes.length > 0 && shell !== this.#hung
       case "apply":
         return applying.length > 0
       case "propose":
@@ -119,6 +121,9 @@ export class Exploration {
         return this.#isolate(shell)
       case "pause":
         this.#paused = shell
+        return
+      case "hang":
+        this.#hung = shell
         return
       case "unreachable": {
         const peer = dice.pick(this.#cluster.all).config.id
@@ -203,9 +208,9 @@ export class Exploration {
 
   /** Does one pending thing among these nodes. Returns false if there was none. */
   #exchange(shells: ReadonlyArray<Shell>): boolean {
-    const busy = shells.find(({ applying, writes }) => applying.length + writes.length > 0)
+    const busy = shells.find((shell) => this.#isAble(shell, "sync") || this.#isAble(shell, "apply"))
     if (busy !== undefined) {
-      this.#cluster.sync(busy)
+      if (busy !== this.#hung) this.#cluster.sync(busy)
       this.#cluster.apply(busy)
       return true
     }
@@ -221,7 +226,7 @@ export class Exploration {
     let size = 0
     while (!this.#suffice(all.slice(0, size))) size += 1
     const core = all.slice(0, this.#dice.between(size, all.length))
-    this.#paused = undefined
+    this.#paused = this.#hung = undefined
     this.#cluster.healAll()
     for (const shell of all.slice(core.length)) this.#isolate(shell)
     for (const shell of core) if (!shell.isUp) shell.restart()

@@ -39,8 +39,13 @@ const checkNothingRegresses = (before: State, after: State): void => {
   }
 }
 
-const checkWrites = ({ deferred, log, persistedSeq, seq, stable, writes }: State): void => {
-  insist(writes.every((write, i) => write.seq === persistedSeq + 1 + i), "writes are in order")
+const checkWrites = (state: State): void => {
+  const { config: { limits }, deferred, log, persistedSeq, seq, stable, writes } = state
+  // A merged write has the number of its later part.
+  const mostStep = limits.aheadBytes === undefined ? 1 : Infinity
+  const steps = writes.map((write, i) => write.seq - (writes[i - 1]?.seq ?? persistedSeq))
+  insist(steps.every((step) => step >= 1 && step <= mostStep), "writes are in order")
+  insist((writes.at(-1)?.seq ?? persistedSeq) === seq, "the last write is awaited")
   const covered = writes.reduce((last, write) => Math.max(last, write.last), stable)
   insist(covered === log.last, "some write makes every entry durable")
   const isWaiting = deferred.every(({ afterSeq }) => afterSeq > persistedSeq && afterSeq <= seq)

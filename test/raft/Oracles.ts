@@ -5,6 +5,7 @@
  */
 import type { Observation, Outcome, Reply, Send } from "../../src/raft/Action.js"
 import * as Configurations from "../../src/raft/Configuration.js"
+import * as Entries from "../../src/raft/Entry.js"
 import type { Entry } from "../../src/raft/Entry.js"
 import type { Index, Term } from "../../src/raft/EntryId.js"
 import type { NodeId, Ref } from "../../src/raft/Event.js"
@@ -34,6 +35,14 @@ export const isMajority = (voters: ReadonlyArray<NodeId>, ids: ReadonlyArray<Nod
 /** The bytes of a command as a string. */
 const textOf = (entry: Entry | undefined): string | undefined =>
   entry?.kind === "Command" ? String(entry.bytes) : undefined
+
+/** A follower has taken its last entries only if those before them left room. */
+const checkBound = ({ config: { limits }, writes }: Shell): void => {
+  const earlier = writes.slice(0, -1).flatMap(({ append }) => append)
+  const bytes = earlier.reduce((sum, entry) => sum + Entries.sizeBytes(entry), 0)
+  const boundBytes = (limits.aheadBytes ?? Infinity) + limits.inflightBytes
+  insist(bytes < boundBytes, "what waits for a follower's disk is bounded", bytes)
+}
 
 export class Oracles {
   readonly #requests = new Map<Ref, Request>()
@@ -100,6 +109,7 @@ export class Oracles {
     for (const action of actions) {
       if (action._tag === "Persist") {
         for (const entry of action.append) this.#know(state.log, entry)
+        if (action.append.length > 0 && state.role !== "Leader") checkBound(shell)
       }
     }
     this.#checkWritten(shell)
@@ -176,7 +186,7 @@ export class Oracles {
     }
   }
 
-  #checkApply({ applied, applying, disk }: Shell, entries: ReadonlyArray<Entry>): void {
+  #checkApply({ applied, applying, config, disk }: Shell, entries: ReadonlyArray<Entry>): void {
     insist(applying.length === entries.length, "one Apply at a time")
     entries.forEach((entry, i) => {
       insist(entry.index === applied.length + 1 + i, "entries are applied without a gap")
@@ -186,6 +196,7 @@ export class Oracles {
         "what is applied is committed",
         entry
       )
+      if (config.limits.aheadBytes !== undefined) return
       insist(termIn(disk, entry.index) === entry.term, "what is applied is durable here", entry)
     })
   }
@@ -221,8 +232,12 @@ export class Oracles {
         return insist(this.#leaders.get(term) === to, "it goes to the leader", message)
       }
       case "AppendRejected":
-      case "HeartbeatResponse":
-        return insist(disk.hardState.term === message.term, "the term is durable", message)
+      case "HeartbeatResponse": {
+        const { term } = disk.hardState
+        const mayPass = config.limits.aheadBytes !== undefined && term < message.term &&
+          this.#leaders.get(message.term) === to
+        return insist(term === message.term || mayPass, "the term is durable", message)
+      }
       default:
         return
     }

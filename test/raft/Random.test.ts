@@ -64,7 +64,11 @@ const starts: ReadonlyArray<State> = [
   ["n1", "n2", "n3"],
   ["n1", "n2", "n3", "n4", "n5"]
 ].flatMap((voters) =>
-  [{ voters }, { voters, log: [1, 1, 2, 4], term: 4, limits: tight }].flatMap((situation) => [
+  [
+    { voters },
+    { voters, log: [1, 1, 2, 4], term: 4, limits: tight },
+    { voters, log: [1, 1, 2, 4], term: 4, limits: { ...tight, aheadBytes: 70 } }
+  ].flatMap((situation) => [
     Fixtures.node(situation),
     Fixtures.lonely(situation),
     ...(voters.length === 1 ? [] : [Fixtures.follower({ ...situation, vote: "n2" })]),

@@ -18,7 +18,7 @@ export const drawSpares = (dice: Dice): ReadonlyArray<string> =>
   ["m1", "m2", "m3"].slice(0, dice.chance(0.4) ? 0 : dice.between(1, 3))
 
 /** Often so small that every limit is reached. An entry in these tests has 32 to 92 bytes. */
-export const drawLimits = (dice: Dice): Limits =>
+const drawOtherLimits = (dice: Dice): Limits =>
   dice.chance(0.3) ? States.defaultLimits : {
     ...States.defaultLimits,
     appendBytes: dice.between(1, 150),
@@ -29,6 +29,12 @@ export const drawLimits = (dice: Dice): Limits =>
     narrowRoundTicks: 2,
     clockDriftPercent: 25
   }
+
+/** Most schedules apply ahead of the disk, as nodes do. */
+export const drawLimits = (dice: Dice): Limits => ({
+  ...drawOtherLimits(dice),
+  ...dice.chance(0.7) && { aheadBytes: dice.pick([1, 100, 400, 1 << 24]) }
+})
 
 /** The frequency of each move. A fault with weight 0 does not occur. */
 export const drawWeights = (dice: Dice) => {
@@ -52,6 +58,8 @@ export const drawWeights = (dice: Dice) => {
     cut: fault(4),
     isolate: fault(2),
     pause: fault(2),
+    /** The disk of a node hangs until the next `heal`. */
+    hang: fault(4),
     unreachable: fault(4)
   }
 }

@@ -46,6 +46,8 @@ const arriving = (
   ...now >= first && now <= last ? [[to, dataArrived(from)] as const] : []
 ]
 
+const writeAt = (now: number): Record<number, Event> => now < 15 ? {} : { [now]: propose(now) }
+
 export const scenarios = {
   "the first election": { voters: THREE, window: [9, 12], requests: asking({}) },
   "writes": {
@@ -172,5 +174,51 @@ export const scenarios = {
     waives: true,
     window: [14, 17],
     requests: asking({})
+  },
+  "writes that wait for each disk": {
+    voters: THREE,
+    limits: { aheadBytes: undefined },
+    window: [14, 17],
+    requests: asking({ 15: propose(1), 17: propose(2), 24: propose(3) })
+  },
+  "a follower runs ahead of its disk, up to the bound": {
+    voters: THREE,
+    hung: [14, "n3"],
+    limits: { inflightAppends: 1, inflightBytes: 33 },
+    window: [17, 20],
+    requests: (now) => reading("n3", [18, 20], asking(now < 22 ? writeAt(now) : {}))(now)
+  },
+  "a follower answers in a term that it cannot store": {
+    voters: THREE,
+    hung: [0, "n3"],
+    window: [12, 15],
+    requests: reading("n3", [14, 15], asking({ 13: propose(1), 15: read(2), 26: read(3) }, ["n3"]))
+  },
+  "a follower cannot store the term of a successor": {
+    voters: THREE,
+    hung: [14, "n3"],
+    window: [15, 18],
+    requests: (now) => [
+      ...reading("n3", [18, 19], asking({ 14: propose(1), 15: transfer(2, "n2") }))(now),
+      ...now === 17 ? [["n2", propose(3)], ["n1", read(4)]] as const : []
+    ]
+  },
+  "two of five answer in a term that they cannot store": {
+    voters: [...THREE, "n4", "n5"],
+    hung: [0, "n4", "n5"],
+    window: [14, 14],
+    requests: reading("n4", [15, 15], asking({ 14: propose(1) }))
+  },
+  "a transfer to a follower whose disk hangs": {
+    voters: THREE,
+    hung: [14, "n2"],
+    window: [14, 17],
+    requests: asking({ 15: transfer(1, "n2"), 28: propose(2) })
+  },
+  "a leader runs ahead of its disk": {
+    voters: THREE,
+    hung: [14, "n1"],
+    window: [15, 17],
+    requests: reading("n1", [16, 17], asking({ 15: propose(1), 16: propose(2) }))
   }
 } satisfies Record<string, Scenario>

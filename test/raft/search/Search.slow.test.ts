@@ -27,7 +27,13 @@ const SHORT: ReadonlyArray<string> = [
   "rounds of reads overlap while the leader is replaced",
   "a lease read ends a waiver",
   "old data reaches a leader that reads",
-  "a long message reaches the holder of a read lease"
+  "a long message reaches the holder of a read lease",
+  "writes that wait for each disk",
+  "a follower runs ahead of its disk, up to the bound",
+  "a follower answers in a term that it cannot store",
+  "a follower cannot store the term of a successor",
+  "a transfer to a follower whose disk hangs",
+  "a leader runs ahead of its disk"
 ] satisfies ReadonlyArray<keyof typeof scenarios>
 
 const searched = Object.entries(scenarios).filter(([name]) =>

@@ -28,6 +28,10 @@ export interface Scenario {
   readonly waives?: true
   /** In these ticks, messages to n1 take two ticks. Its rounds of reads then overlap. */
   readonly slowTicks?: ReadonlyArray<number>
+  /** The disks of these nodes hang from this tick on, until the faults end. */
+  readonly hung?: readonly [from: number, ...ids: ReadonlyArray<NodeId>]
+  /** Limits that differ from the defaults and from `AHEAD_BYTES`. */
+  readonly limits?: Partial<States.Limits>
   /** What the nodes are asked to do in a tick. */
   readonly requests: (now: number) => ReadonlyArray<readonly [NodeId, Event]>
 }
@@ -42,6 +46,9 @@ const RECOVERY_TICKS = 20 * ELECTION_TICKS
 
 /** More inputs than this in one tick are taken for an endless exchange of messages. */
 const TICK_STEPS = 1_000
+
+/** Room for three commands. */
+const AHEAD_BYTES = 99
 
 /** With this seed, n1 is the first leader. */
 const SEED = 54
@@ -79,7 +86,8 @@ export class Search {
   }
 
   #first(): World {
-    const { slowTicks, spares = [], voters, waives } = this.#scenario
+    const { hung: [hungFrom = 0, ...hung] = [], limits, slowTicks, spares = [], voters, waives } =
+      this.#scenario
     const ids = [...voters, ...spares]
     const first = { ...Configurations.bootstrap(voters), featureLevel: FeatureLevel.NEWEST }
     const machines = ids.map((id) =>
@@ -92,6 +100,8 @@ export class Search {
           seed: SEED,
           limits: {
             ...States.defaultLimits,
+            aheadBytes: AHEAD_BYTES,
+            ...limits,
             ...waives && { leaseIdleTimeouts: 1 },
             ...slowTicks && { roundsPerTick: 2 }
           }
@@ -101,7 +111,10 @@ export class Search {
       )
     )
     const history = { leaders: [], committed: [], reads: {} }
-    const faults = slowTicks?.map(Worlds.slowTick) ?? []
+    const faults = [
+      ...slowTicks?.map(Worlds.slowTick) ?? [],
+      ...hung.map((id) => Worlds.hungDisk(id, hungFrom, this.#end))
+    ]
     return { now: 0, machines, queue: [], late: [], faults, history, story: [] }
   }
 

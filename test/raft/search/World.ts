@@ -98,10 +98,11 @@ const restart = (all: Machines, world: World, id: NodeId): World => {
   return { ...world, machines, queue: world.queue.filter(survives), late }
 }
 
-export const hungDisk = (id: NodeId): Fault => ({
+export const hungDisk = (id: NodeId, from = 0, until = Infinity): Fault => ({
   name: `the disk of ${id} hangs`,
-  until: Infinity,
-  fate: ({ event, to }) => to === id && event._tag === "Persisted" ? "Waits" : undefined
+  until,
+  fate: ({ event, to }, now) =>
+    to === id && event._tag === "Persisted" && now >= from ? "Waits" : undefined
 })
 
 export const slowTick = (at: number): Fault => ({
