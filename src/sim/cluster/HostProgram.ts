@@ -22,6 +22,7 @@ import type { Start } from "../faults/Scenario.js"
 import type { SimNetwork } from "../network/SimNetwork.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import { AbdicationOracle } from "../oracles/process/AbdicationOracle.js"
+import { AheadOracle } from "../oracles/process/AheadOracle.js"
 import { BacklogOracle } from "../oracles/process/BacklogOracle.js"
 import { CatchUpOracle } from "../oracles/process/CatchUpOracle.js"
 import { CompactionOracle } from "../oracles/process/CompactionOracle.js"
@@ -105,6 +106,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     RoundOracle.make(world),
     retries,
     new AbdicationOracle(world),
+    new AheadOracle(world),
     ExtensionOracle.make(world),
     new CatchUpOracle(world),
     notices,

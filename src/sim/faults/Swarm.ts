@@ -66,6 +66,9 @@ const OPERATIONS_LIMIT = 250
 /** Share of the runs of the application `cache` that only test slow links (SwarmLinks.ts). */
 const CONGESTION_TESTS_PER_MILLE = 100
 
+/** Among its other runs: the share that only tests a disk that hangs (SwarmAhead.ts). */
+const HUNG_DISK_TESTS_PER_MILLE = 80
+
 /** Share of runs that only test failovers (SwarmFailovers.ts). The shares below are of the rest. */
 const FAILOVER_TESTS_PER_MILLE = 120
 
@@ -131,6 +134,10 @@ const drawRun = (seed: number, overrides: Overrides): Scenario => {
   const isCongestionTest = application === cache && drawn.nodes >= SwarmLinks.NODES_LEAST &&
     congestion.chance(CONGESTION_TESTS_PER_MILLE)
   if (isCongestionTest) return withDriftBound(SwarmLinks.tune(congestion, drawn))
+  const hangs = Dice.make(seed, "hung disks")
+  const isHungDiskTest = application === cache && drawn.nodes >= SwarmAhead.NODES_LEAST &&
+    hangs.chance(HUNG_DISK_TESTS_PER_MILLE)
+  if (isHungDiskTest) return withDriftBound(SwarmAhead.tune(hangs, drawn))
   const hasOutsiders = application === clients || application === redis
   const failovers = Dice.make(seed, "failovers")
   const isFailoverTest = drawn.nodes >= SwarmFailovers.NODES_LEAST && !hasOutsiders &&

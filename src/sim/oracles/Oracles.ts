@@ -25,6 +25,7 @@ import { CongestionOracle } from "./CongestionOracle.js"
 import { DurableState, sameBytes } from "./DurableState.js"
 import { FailoverOracle } from "./FailoverOracle.js"
 import type { Applied } from "./History.js"
+import { HungDiskOracle } from "./HungDiskOracle.js"
 import * as LeaderOracle from "./LeaderOracle.js"
 import { MemberOracle } from "./MemberOracle.js"
 import * as OrderOracle from "./OrderOracle.js"
@@ -90,6 +91,7 @@ export class Oracles {
   readonly #waivers: Array<WaiverOracle> = []
   readonly #failovers: FailoverOracle
   readonly #congestion: CongestionOracle
+  readonly #hungDisks: HungDiskOracle
   readonly #committed: Array<Committed> = []
   readonly #sessions = new SessionModel()
   readonly #forwards = new StateMarks.Forwards()
@@ -121,6 +123,7 @@ export class Oracles {
         return state === undefined ? [] : [{ state, freedOf: waivers.freedOf(state) }]
       }))
     this.#congestion = new CongestionOracle(world)
+    this.#hungDisks = new HungDiskOracle(world, this.#durable)
     this.#promises = new PromiseOracle(world, this.#durable, this.#logs)
     this.#numbers = new Map(Array.from({ length: nodes }, (_, node) => [nodeId(node), node]))
   }
@@ -251,6 +254,7 @@ export class Oracles {
     this.#transfers.observe(node, before, state)
     this.#failovers.observe()
     this.#congestion.observe(node, before, state)
+    this.#hungDisks.observe(node, before, state)
     this.members.observe(node, before, state, this.#durableOf)
     this.#checkApplied(node, watched, state)
     if (StateMarks.differ(before, state)) this.#world.progressed()
@@ -334,6 +338,7 @@ export class Oracles {
   ): void {
     const { index, term } = entry
     this.#committed.push({ entry, inTerm })
+    this.#hungDisks.committed(entry)
     const commands = this.#sessions.commands.length
     if (entry.kind === "Command" && !this.#sessions.commit(entry)) {
       this.#world.violate(

@@ -130,7 +130,7 @@ describe("a replay file", () => {
     assert.strictEqual(written, text)
   })
 
-  it.each([4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14])(
+  it.each([4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15])(
     "of version %i can still be read and run",
     (version) => {
       const text = readFileSync(new URL(`replays/version-${version}.json`, import.meta.url), "utf8")
@@ -155,8 +155,8 @@ describe("a replay file", () => {
     assert.match(refusal("[]"), /This is not a replay file/)
     assert.match(refusal(`{"format":"something else","version":1}`), /format/)
     assert.match(
-      refusal(edited(`"version": 1`, `"version": 15`)),
-      /has version 15 of the format, and this program reads versions 1 to 14/
+      refusal(edited(`"version": 1`, `"version": 16`)),
+      /has version 16 of the format, and this program reads versions 1 to 15/
     )
     assert.match(refusal(edited(`"decisions": ""`, `"decisions": "?"`)), /decisions: not base 64/)
     assert.match(

@@ -10,6 +10,14 @@ import type { StepOracle, Stepped } from "./StepOracle.js"
 /** An extension ends at most so many election timeouts after the target's last progress. */
 const STALL_TIMEOUTS = 3
 
+/** With `Limits.aheadBytes`, a follower also sends receipts when it has all that was sent. */
+const waitsForDisk = ({ before: { config, progress }, event }: Stepped): boolean => {
+  if (event._tag !== "Receive" || event.message._tag !== "HeartbeatResponse") return false
+  const sent = progress[event.from]
+  return config.limits.aheadBytes !== undefined && sent?.mode === "Replicate" &&
+    event.message.verifiedTo >= sent.next - 1
+}
+
 export const make = (world: World): StepOracle => {
   /** By peer, in ticks: its last progress, its last data, and its last answer to a new round. */
   const peers = new Map<NodeId, { movedAt: number; sentAt: number; answeredAt?: number }>()
@@ -22,7 +30,8 @@ export const make = (world: World): StepOracle => {
     if (event._tag === "DataArrived") peer(event.from).sentAt = now
     if (event._tag === "Receive") {
       const { from } = event
-      if (hasStored(stepped, from) || isReceipt(stepped)) peer(from).movedAt = now
+      const isReceiving = isReceipt(stepped) && !waitsForDisk(stepped)
+      if (hasStored(stepped, from) || isReceiving) peer(from).movedAt = now
       if ((progress[from]?.round ?? 0) > (before.progress[from]?.round ?? 0)) {
         peer(from).answeredAt = now
       }

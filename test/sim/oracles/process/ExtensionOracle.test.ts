@@ -1,5 +1,6 @@
 import { expect, it } from "@effect/vitest"
 import type { Event } from "../../../../src/raft/Event.js"
+import { defaultLimits } from "../../../../src/raft/Limits.js"
 import * as Raft from "../../../../src/raft/Raft.js"
 import * as ExtensionOracle from "../../../../src/sim/oracles/process/ExtensionOracle.js"
 import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.js"
@@ -37,5 +38,18 @@ it.each<[string, Array<Event>, string | undefined]>([
   const step = StepOracle.watch([ExtensionOracle.make(world)], credulous)
   const [begun] = run(leader(), propose(1, 2), transfer(7, "n2"), tick(2))
   step(events.reduce((state, event) => step(state, event)[0], begun), tick())
+  expect(world.violation?.oracle).toBe(violated)
+})
+
+it.each<[string, typeof Raft.step, string | undefined]>([
+  ["extend no transfer", Raft.step, undefined],
+  ["excuse no extension", credulous, "transfer-ends"]
+])("receipts of a target that has everything %s", (_, core, violated) => {
+  const world = Scenarios.world()
+  const step = StepOracle.watch([ExtensionOracle.make(world)], core)
+  const limits = { ...defaultLimits, aheadBytes: 1_000 }
+  const [begun] = run(leader({ limits }), propose(1, 2), transfer(7, "n2"), tick(7))
+  const events = [receive("n2", heartbeatResponse(1, 0, 3)), tick(3)]
+  events.reduce((state, event) => step(state, event)[0], begun)
   expect(world.violation?.oracle).toBe(violated)
 })
