@@ -3,6 +3,7 @@
  */
 import { mutants as adapters } from "./AdapterMutants.js"
 import { mutants as admission } from "./AdmissionMutants.js"
+import { mutants as ahead } from "./AheadMutants.js"
 import { mutants as background } from "./BackgroundMutants.js"
 import { mutants as calls } from "./CallMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
@@ -95,6 +96,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...waiters,
   ...urgency,
   ...admission,
+  ...ahead,
   ...catchUp,
   ...congestion,
   ...counters,
