@@ -43,7 +43,7 @@ const marksOf = (
 }
 
 it("serves under a new leader whose probe is empty", () => {
-  const outage = fault(2_000, 2_450, { _tag: "Isolate", node: HUNG, direction: "in" })
+  const outage = fault(2_150, 2_450, { _tag: "Isolate", node: HUNG, direction: "in" })
   expect(marksOf([outage, transfer(2_400, 2)]))
     .toContain("node applied in a term that it had not stored")
 })
@@ -85,3 +85,7 @@ it.each([["keeps", 1_000_000, false], ["beyond its bound, ends", 1, true]])(
     expect(marks.includes("connection ended for a hung disk")).toBe(isEnded)
   }
 )
+
+it("need not serve in a scenario to which a program has added a long outage", () => {
+  marksOf([fault(2_000, 4_500, { _tag: "Isolate", node: HUNG, direction: "in" })])
+})

@@ -7,6 +7,7 @@ import type { Entry } from "../../raft/Entry.js"
 import { sizeBytes } from "../../raft/Entry.js"
 import type { State } from "../../raft/State.js"
 import type { World } from "../engine/World.js"
+import type { Scenario } from "../faults/Scenario.js"
 import type { DurableState } from "./DurableState.js"
 
 /** A node applies an entry within so many election timeouts. It may be cut off for one of them. */
@@ -14,6 +15,23 @@ const APPLY_TIMEOUTS = 4
 
 /** A transfer has one election timeout, and its target may catch up for another. */
 const TRANSFER_TIMEOUTS = 2
+
+/** Quick disks and links take at most so long on average. */
+const QUICK_MICROS = 1_000
+
+/** A program may have adjusted a drawn scenario, so that more is slow than one disk at a time. */
+const applies = (scenario: Scenario): boolean => {
+  const { disk, electionTimeoutMillis, faults, isHungDiskTest, limits, network } = scenario
+  return isHungDiskTest === true && limits.aheadBytes !== undefined &&
+    network.dropPerMille + network.reorderPerMille + disk.stallPerMille === 0 &&
+    (network.bytesPerSecond ?? disk.bytesPerSecond ?? scenario.applyMicros) === undefined &&
+    [network.delay, disk.sync].every((each) =>
+      each.leastMicros + each.meanMicros <= QUICK_MICROS
+    ) &&
+    faults.every(({ forMicros, trouble }) =>
+      trouble._tag === "Stall" || forMicros <= 1_000 * electionTimeoutMillis
+    )
+}
 
 export class HungDiskOracle {
   readonly #world: World
@@ -27,10 +45,9 @@ export class HungDiskOracle {
   readonly #freeMicros: Array<number> = []
 
   constructor(world: World, durable: ReadonlyArray<DurableState>) {
-    const { isHungDiskTest, limits, safetyMicros } = world.scenario
     this.#world = world
     this.#durable = durable
-    this.#untilMicros = isHungDiskTest && limits.aheadBytes !== undefined ? safetyMicros : 0
+    this.#untilMicros = applies(world.scenario) ? world.scenario.safetyMicros : 0
   }
 
   committed(entry: Entry): void {
