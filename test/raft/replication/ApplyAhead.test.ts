@@ -211,6 +211,19 @@ describe("a leader whose own disk is slow", () => {
     expect(ApplyAhead.mayPropose(committed(leader(), 1))).toBe(false)
   })
 
+  it.each([[limits, 4], [defaultLimits, 2]])(
+    "steps down some timeouts after the end of a stall that its followers have shared",
+    (given, timeouts) => {
+      let [state] = run(leader({ limits: given }), propose(1))
+      const fromAll = (message) => ["n2", "n3"].map((peer) => receive(peer, message))
+      const wait = () => run(state, ...fromAll(heartbeatResponse(1, state.round, 2)), tick(1))[0]
+      while (state.now < 60) state = wait()
+      state = run(state, ...fromAll(accepted(1, 2)))[0]
+      while (state.role === "Leader" && state.now < 200) state = wait()
+      expect(state.now).toBe(59 + 10 * timeouts)
+    }
+  )
+
   it("times each write from the end of the one before it", () => {
     const ahead = committed(committed(leader({ limits }), 1), 2)
     const [state] = run(ahead, tick(5), persisted(ahead.seq - 1))
