@@ -41,7 +41,8 @@ export const DISK_STALL_SECONDS = 5
 export const findDiskStall = (seconds: number, node: string): string | false =>
   seconds >= DISK_STALL_SECONDS &&
   `the disk of ${node} is stalled: a write or fsync has waited ${Math.round(seconds)} s so far. ` +
-    "Writes time out, or are not durable. Check the disk and the kernel's log"
+    "Its copy of the log lacks recent writes, so stop no other node. Check the disk and the " +
+    "kernel's log"
 
 interface Alarm {
   /** Until it has lasted this long, the alarm is a warning, or is not logged if it `isQuiet`. */

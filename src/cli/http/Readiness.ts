@@ -4,8 +4,13 @@ import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
 import type { Node, ReadOutcome, Refused } from "../../node/Node.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 
-/** A ready node serves a linearizable read in this time. */
+/** In this time, a ready node serves a linearizable read, and writes what that read has seen. */
 export const READ_MILLIS = 1_000
+
+const DISK_POLL_MILLIS = 20
+const pause = Effect.sleep(DISK_POLL_MILLIS)
+
+const LATE_DISK = `the disk of this node has not written committed entries within ${READ_MILLIS} ms`
 
 /** How long a node that has started waits for other voters. CoreDNS keeps an address for 30 s. */
 export const VOTERS_WAIT_MILLIS = 40_000
@@ -22,7 +27,7 @@ const refusals: Readonly<Record<Refused["reason"], string>> = {
  * one that `hasServed` since its start stays ready while the replies to its requests will come.
  */
 const obstacle = (
-  node: Pick<Node["Type"], "read" | "status">,
+  node: Pick<Node["Type"], "read" | "state" | "status">,
   hasServed: boolean
 ): Effect.Effect<Option.Option<string>> =>
   Effect.gen(function*() {
@@ -33,11 +38,21 @@ const obstacle = (
     if (comparing?.last?.outvoted.includes(id)) {
       return Option.some(ComparisonRules.describe(comparing.last))
     }
-    const outcome = yield* Effect.timeoutOption(
-      Effect.async<ReadOutcome>((resume) => node.read((each) => resume(Effect.succeed(each)))),
-      READ_MILLIS
+    // A node serves reads although its disk hangs. But it is no copy then, and a rollout must not
+    // stop a second node. If all disks stall, nothing new is committed, so none falls behind.
+    let seenIndex = node.state().commit
+    const isWritten = (): boolean => node.state().stable >= seenIndex
+    const outcome = yield* Effect.async<ReadOutcome>((resume) =>
+      node.read((each) => {
+        seenIndex = each._tag === "Readable" ? node.state().applying : 0
+        resume(Effect.succeed(each))
+      })
+    ).pipe(
+      Effect.tap(() => Effect.repeat(pause, { until: isWritten }).pipe(Effect.unless(isWritten))),
+      Effect.timeoutOption(READ_MILLIS)
     )
     if (Option.isNone(outcome)) {
+      if (!isWritten()) return Option.some(LATE_DISK)
       const { busy, leader, suspendsTimeouts } = node.status()
       if (hasServed && suspendsTimeouts === true) return Option.none()
       const slow = busy ?? `a read takes over ${READ_MILLIS} ms`
@@ -52,7 +67,7 @@ const obstacle = (
  * ready. If that is the leader, the quorum needs the connections between the other voters.
  */
 export const make = (
-  node: Pick<Node["Type"], "missingVoters" | "read" | "status">,
+  node: Pick<Node["Type"], "missingVoters" | "read" | "state" | "status">,
   hasServed: () => boolean
 ): Effect.Effect<Effect.Effect<Option.Option<string>>> =>
   Effect.map(Effect.clock, (clock) => {
