@@ -46,12 +46,16 @@ describe.runIf(canRun)("clients with the manual's recipes", { timeout: LIMIT_MIL
     assertNone(await through("transfers", { ...ALL, pauseMillis: 50 }), hasLostOrRepeated)
   })
 
-  it.each([["partition", ALL], ["follower partition", {}], ["hung disk", ALL]])(
+  it.each([["partition", ALL], ["follower partition", {}], ["hung disk under load", ALL]])(
     "leave their node in a %s, and repeat no write",
     async (fault, options) => {
       assertNone(await through(fault, options), hasLostOrRepeated)
     }
   )
+
+  it("go on at a node whose disk hangs, and repeat no write", async () => {
+    assertNone(await through("hung disk", ALL), hasLostOrRepeated)
+  })
 
   it.each([5_000, 8_000, 11_000])(
     "repeat no write if a partition heals after %i ms",

@@ -27,6 +27,9 @@ const IDLE_MILLIS = 19_000
 
 const TRANSFERS = 4
 
+/** More than a node applies ahead of its disk, with the window that it may still get then. */
+const BEYOND_BOUND_MIB = 64
+
 const { fault, flags = [], millis, password, programs, ...options } = JSON.parse(process.argv[2])
 const { hasAllLanguages, pauseMillis = PAUSE_MILLIS } = options
 
@@ -172,6 +175,14 @@ const FAULTS = {
     void victim.program.signal("SIGUSR2")
     // The signal takes a moment, in which requests still succeed.
     await victim.program.said(/the disk hangs/)
+  },
+  /** The node applies writes ahead of its disk until they exceed its memory for the log. */
+  async "hung disk under load"() {
+    await FAULTS["hung disk"]()
+    for (let left = BEYOND_BOUND_MIB; left > 0; left--) {
+      await redis.set("ballast", Buffer.alloc(1024 * 1024)).catch(ignore)
+    }
+    await victim.program.said(/closing the Redis connections/)
   },
   async transfers() {
     for (let left = TRANSFERS; left > 0; left--) {
