@@ -21,6 +21,7 @@ import * as BusyFile from "./BusyFile.js"
 import * as DirectRead from "./DirectRead.js"
 import * as DiskThread from "./DiskThread.js"
 import * as FolderLock from "./FolderLock.js"
+import { LateSync, ofFolders } from "./LateSync.js"
 import * as LostFile from "./LostFile.js"
 import * as SystemError from "./SystemError.js"
 
@@ -49,6 +50,7 @@ export const layerStorage = (
   )
 
 const { O_APPEND, O_CREAT, O_WRONLY } = FileSystem.constants
+const CREATING = O_WRONLY | O_APPEND | O_CREAT
 
 const make = (
   folder: string,
@@ -63,19 +65,21 @@ const make = (
     yield* FolderLock.acquire(folder)
     const log = yield* thread
     const syncDirectory = yield* openDirectory(folder, log)
-    const { onHandle, release } = yield* makeHandles(folder, log)
+    const late = new LateSync(folder)
+    ofFolders.set(folder, late)
+    yield* Effect.addFinalizer(() => Effect.sync(() => ofFolders.delete(folder)))
+    const { onHandle, release } = yield* makeHandles(folder, log, late)
     const pathOf = (file: string) => Path.join(folder, file)
     const read = (file: string) =>
-      attempt<Uint8Array>("read", file, (done) => readWhole(pathOf(file), done))
-    const append: Append = (file, bytes, done) =>
-      onHandle(file, done, (open) => appendTo(open, bytes, done), O_WRONLY | O_APPEND | O_CREAT)
-    const sync = (file: string, done: Done<void>): void =>
-      onHandle(
+      attempt<Uint8Array>(
+        "read",
         file,
-        done,
-        (open) =>
-          open.calls.fdatasync(open.handle, (error) => done(error ?? LostFile.errorOf(open)))
+        (done) => late.whenNotLate(() => readWhole(pathOf(file), done))
       )
+    const append: Append = (file, bytes, done) =>
+      onHandle(file, done, (open) => appendTo(open, bytes, late, done), CREATING)
+    const sync = (file: string, done: Done<void>): void =>
+      onHandle(file, done, (open) => syncFile(open, late, done))
     return Disk.of({
       location: folder,
       bootId: readBootId(),
@@ -83,13 +87,14 @@ const make = (
         attempt<Array<FileSystem.Dirent>>(
           "list",
           folder,
-          (done) => FileSystem.readdir(folder, { withFileTypes: true }, done)
+          (done) =>
+            late.whenNotLate(() => FileSystem.readdir(folder, { withFileTypes: true }, done))
         ),
         (found) => found.filter((each) => each.isFile()).map((each) => each.name)
       ),
       read,
       readBack: (file) => DirectRead.readBack(folder, file, read(file)),
-      ...makePartReads(folder),
+      ...makePartReads(folder, late),
       append: (file, bytes) => attempt("append", file, (done) => append(file, bytes, done)),
       sync: (file) => attempt("sync", file, (done) => sync(file, done)),
       ...makeAppends(append, sync),
@@ -113,9 +118,16 @@ const make = (
     })
   })
 
-const makePartReads = (folder: string): Pick<Disk["Type"], "readPart" | "readPartBack"> => {
+const makePartReads = (
+  folder: string,
+  late: LateSync
+): Pick<Disk["Type"], "readPart" | "readPartBack"> => {
   const cached: Disk["Type"]["readPart"] = (file, offset, target) =>
-    attempt("read", file, (done) => readPart(Path.join(folder, file), offset, target, done))
+    attempt("read", file, (done) => {
+      // A leader with a slow disk must not make a follower that catches up wait for its syncs.
+      const open = late.isLate ? onceOpenInPool : onceOpen
+      open(Path.join(folder, file), done, (handle, end) => readAll(handle, offset, target, 0, end))
+    })
   return { readPart: cached, readPartBack: DirectRead.readPartBack(folder, cached) }
 }
 
@@ -151,15 +163,27 @@ const readBootId = (): string | undefined => {
 
 interface OpenFile extends LostFile.OpenFile {
   readonly calls: DiskThread.Calls
+  readonly isSegment: boolean
 }
 
-const appendTo = (open: OpenFile, bytes: Uint8Array, done: Done<void>): void => {
+const syncFile = (open: OpenFile, late: LateSync, done: Done<void>): void => {
+  // The syncs of other files wait in the pool, where an application can delay them.
+  if (open.isSegment) late.began()
+  open.calls.fdatasync(open.handle, (error) => {
+    if (open.isSegment) late.ended()
+    done(error ?? LostFile.errorOf(open))
+  })
+}
+
+const appendTo = (open: OpenFile, bytes: Uint8Array, late: LateSync, done: Done<void>): void => {
   const appended: Done<void> = (error) => {
     if (!error) open.writtenBytes += bytes.length
     done(error)
   }
-  if (bytes.length <= COPIED_LIMIT_BYTES) appended(copyAll(open.handle, bytes))
-  else open.calls.append(open.handle, bytes, appended)
+  if (bytes.length > COPIED_LIMIT_BYTES) open.calls.append(open.handle, bytes, appended)
+  // In the log's own thread, an append under `everysec` would wait behind the late sync.
+  else if (late.isLate) DiskThread.pool.append(open.handle, bytes, appended)
+  else appended(copyAll(open.handle, bytes))
 }
 
 /** An idle node has no sync that would find a lost file, and its next start cannot notice it. */
@@ -171,7 +195,7 @@ const reportLoss = (folder: string, open: ReadonlyMap<string, OpenFile>): Effect
 }
 
 /** The open files of the folder, by name. They are closed with the scope. */
-const makeHandles = (folder: string, log: DiskThread.Calls) =>
+const makeHandles = (folder: string, log: DiskThread.Calls, late: LateSync) =>
   Effect.gen(function*() {
     const handles = yield* Effect.acquireRelease(
       Effect.sync(() => new Map<string, OpenFile>()),
@@ -192,12 +216,13 @@ const makeHandles = (folder: string, log: DiskThread.Calls) =>
       const isSegment = Segment.sequenceOf(file) !== undefined
       if (isSegment) lastSegment = file
       const calls = isSegment ? log : DiskThread.pool
-      return { handle, path, calls, writtenBytes: FileSystem.fstatSync(handle).size }
+      return { handle, path, calls, isSegment, writtenBytes: FileSystem.fstatSync(handle).size }
     }
 
     /**
      * Runs `run` on the open file, which is first opened for appending if it is not open yet. All
-     * appends and syncs share this handle; reads open one of their own.
+     * appends and syncs share this handle; reads open one of their own. No file is opened while a
+     * sync is late: in the pool, such calls could block all four threads, which DNS lookups need.
      */
     const onHandle = (
       file: string,
@@ -206,6 +231,9 @@ const makeHandles = (folder: string, log: DiskThread.Calls) =>
       flags = O_WRONLY | O_APPEND
     ): void => {
       let open = handles.get(file)
+      if (open === undefined && late.isLate) {
+        return late.whenNotLate(() => onHandle(file, done, run, flags))
+      }
       try {
         open ??= openFile(file, flags)
       } catch (error) {
@@ -303,9 +331,6 @@ const readWhole = (path: string, done: Done<Uint8Array>): void =>
     }
   })
 
-const readPart = (path: string, offset: number, target: Uint8Array, done: Done<number>): void =>
-  onceOpen(path, done, (handle, done) => readAll(handle, offset, target, 0, done))
-
 /**
  * Calls `run` with a new handle of the file, and closes the handle when `run` is done. The file is
  * opened synchronously, which takes less time than a thread-pool round trip.
@@ -327,6 +352,12 @@ const onceOpen = <A>(
     end(error as Error)
   }
 }
+
+const onceOpenInPool: typeof onceOpen = (path, done, run) =>
+  FileSystem.open(path, "r", (error, handle) => {
+    if (error) done(error)
+    else run(handle, (error, value) => FileSystem.close(handle, () => done(error, value)))
+  })
 
 /**
  * Fills `target` from `offset` of the file on, and calls `done` with the number of bytes read,

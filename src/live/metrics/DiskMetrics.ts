@@ -1,6 +1,6 @@
 /** The free space and inodes on the disk of the data folder. */
-import { statfsSync } from "node:fs"
 import type { StatsFs } from "node:fs"
+import { LateSync, ofFolders } from "../LateSync.js"
 import { gauge } from "./Metric.js"
 import type { Row } from "./Metric.js"
 
@@ -10,11 +10,9 @@ interface Source {
 
 /** Undefined if the system does not tell: that must not fail a request for the other metrics. */
 const ofDisk = (read: (disk: StatsFs) => number | undefined) => ({ folder }: Source) => {
-  try {
-    return folder === undefined ? undefined : read(statfsSync(folder))
-  } catch {
-    return undefined
-  }
+  if (folder === undefined) return undefined
+  const space = (ofFolders.get(folder) ?? new LateSync(folder)).space()
+  return space && read(space)
 }
 
 const diskBytes = (blocks: "bavail" | "blocks") => ofDisk((disk) => disk[blocks] * disk.bsize)
