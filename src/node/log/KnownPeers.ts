@@ -9,9 +9,9 @@
  * lineage (wire/Lineage.ts) of each peer's last process, and the next one must descend from it.
  *
  * A failure to write this file does not affect the log. A new peer that could not be recorded is
- * rejected and may try again.
+ * rejected and may try again. A known peer is admitted even if the disk is full or hangs.
  */
-import { Effect, Schema } from "effect"
+import { Effect, Fiber, Schema } from "effect"
 import { Disk } from "../../service/Disk.js"
 import type { DiskError } from "../../service/Disk.js"
 import type { Admission, KnownPeers, StorageError } from "../../service/Storage.js"
@@ -26,6 +26,9 @@ const FORMAT_VERSION = 1
 
 /** Maximum number of removed peers to remember. Beyond it, the oldest are forgotten. */
 export const REMOVED_LIMIT = 256
+
+/** How long a known peer that has restarted waits for the record of its new process. */
+export const RECORD_WAIT_MILLIS = 1_000
 
 /**
  * What is known of a peer. Its `incarnation` identifies its data folder. `Met`: has connected, but
@@ -68,6 +71,8 @@ export const make = (
     const disk = yield* Disk
     const file = new PeersFile(disk, yield* load(disk))
     const exclusively = (yield* Effect.makeSemaphore(1)).withPermits(1)
+    /** By peer: the last process that was admitted while its record still waits for the disk. */
+    const unrecorded = new Map<string, Lineage.Lineage>()
 
     const admit: KnownPeers["admit"] = (id, incarnation, lineage) => {
       const decideNow = Effect.sync(() => decide(self, file.find(id), incarnation, lineage))
@@ -76,11 +81,26 @@ export const make = (
         const { admission, changed } = decision
         return Effect.as(changed === undefined ? Effect.void : file.update(changed), admission)
       })
-      // Answer at once if nothing has to be written, without waiting while others are recorded.
-      return Effect.flatMap(decideNow, (decision) =>
-        decision === "New" || decision.changed !== undefined
-          ? exclusively(record)
-          : Effect.succeed(decision.admission))
+      // A node serves while its disk hangs, but not without the peer that may be its next leader.
+      const recordOrGoOn = Effect.gen(function*() {
+        const forget = Effect.sync(() => unrecorded.get(id) === lineage && unrecorded.delete(id))
+        const whole = Effect.uninterruptible(exclusively(Effect.ensuring(record, forget)))
+        const recording = yield* Effect.fork(whole)
+        yield* Effect.timeoutOption(Fiber.await(recording), RECORD_WAIT_MILLIS)
+        const decision = yield* decideNow
+        const mayGoOn = recording.unsafePoll() === null &&
+          decision !== "New" && decision.admission === admitted &&
+          lineage !== undefined && descends(lineage, unrecorded.get(id) ?? lineage)
+        if (!mayGoOn) return yield* Fiber.join(recording)
+        unrecorded.set(id, lineage)
+        return admitted
+      })
+      return Effect.flatMap(decideNow, (decision) => {
+        if (decision === "New") return exclusively(record)
+        // Answer at once if nothing has to be written, without waiting while others are recorded.
+        const isSettled = decision.changed === undefined && !unrecorded.has(id)
+        return isSettled ? Effect.succeed(decision.admission) : recordOrGoOn
+      })
     }
 
     const wentBack: KnownPeers["wentBack"] = (id) =>
@@ -91,12 +111,13 @@ export const make = (
       }))
 
     const membersCommitted: KnownPeers["membersCommitted"] = (index, members) =>
-      exclusively(Effect.suspend(() =>
-        file.setMembers(index, members)
-      ))
+      exclusively(Effect.suspend(() => file.setMembers(index, members)))
 
     return { admit, wentBack, membersCommitted }
   })
+
+const descends = (lineage: Lineage.Lineage, from: Lineage.Lineage): boolean =>
+  ["Same", "Later"].includes(Lineage.relate(lineage, from))
 
 /** The contents of the file, and their changes. Only one change may be in progress. */
 class PeersFile {

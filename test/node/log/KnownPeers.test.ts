@@ -3,7 +3,7 @@
  * even after restarts and crashes, until the removal of the peer is committed.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either, Logger, LogLevel } from "effect"
+import { Effect, Either, Fiber, Logger, LogLevel, TestClock } from "effect"
 import * as KnownPeers from "../../../src/node/log/KnownPeers.js"
 import { Disk } from "../../../src/service/Disk.js"
 import type { KnownPeers as Service } from "../../../src/service/Storage.js"
@@ -241,6 +241,61 @@ describe("a process of a known peer", () => {
       }))
     assert.deepStrictEqual(Either.getOrThrow(outcome), ["Admitted", "WentBack"])
   })
+})
+
+describe("while the disk of this node hangs", () => {
+  const hung = Effect.gen(function*() {
+    const [gate, memory] = [Effect.unsafeMakeLatch(true), MemoryDisk.make()]
+    const disk = yield* Effect.provide(Disk, MemoryDisk.layer(memory))
+    const gated = { ...disk, sync: (file: string) => gate.whenOpen(disk.sync(file)) }
+    const self = yield* Effect.provideService(KnownPeers.make("n1"), Disk, gated)
+    yield* verdictOf(self, after("a"))
+    yield* gate.close
+    /** Each handshake has a fiber of its own, which outlives its answer. */
+    const fibers: Array<Fiber.Fiber<unknown, unknown>> = []
+    const answers: Array<string> = []
+    const connect = (handshake: Effect.Effect<string, unknown>, millis: number) =>
+      Effect.fork(Effect.map(handshake, (answer) => answers.push(answer))).pipe(
+        Effect.map((fiber) => fibers.push(fiber)),
+        Effect.zipRight(TestClock.adjust(millis))
+      )
+    const recover = Effect.zipRight(gate.open, Effect.suspend(() => Fiber.awaitAll(fibers)))
+    return { answers, connect, memory, recover, self }
+  })
+
+  it.effect("a peer that has restarted is admitted after a second, and recorded later", () =>
+    Effect.gen(function*() {
+      const { answers, connect, memory, recover, self } = yield* hung
+      yield* connect(verdictOf(self, after("ab")), KnownPeers.RECORD_WAIT_MILLIS - 1)
+      const early = [...answers]
+      yield* connect(verdictOf(self, after("abc")), KnownPeers.RECORD_WAIT_MILLIS)
+      const late = [...answers]
+      yield* recover
+      assert.deepStrictEqual([early, late], [[], ["Admitted", "Admitted"]])
+      const copy = using(memory, (next) => verdictOf(next, after("abX")))
+      assert.strictEqual(Either.getOrThrow(copy), "WentBack")
+    }))
+
+  it.effect.each([["aX", "WentBack"], ["a", "Replaced"]] as const)(
+    "its other process %s is not admitted beside it",
+    ([processes, refusal]) =>
+      Effect.gen(function*() {
+        const { answers, connect, recover, self } = yield* hung
+        yield* connect(verdictOf(self, after("ab")), 5_000)
+        yield* connect(verdictOf(self, after(processes)), 5_000)
+        yield* recover
+        assert.deepStrictEqual(answers, ["Admitted", refusal])
+      })
+  )
+
+  it.effect("a new peer waits until it is recorded", () =>
+    Effect.gen(function*() {
+      const { answers, connect, recover, self } = yield* hung
+      yield* connect(Effect.map(self.admit("n3", "i3", after("a")), ({ _tag }) => _tag), 60_000)
+      const early = [...answers]
+      yield* recover
+      assert.deepStrictEqual([early, answers], [[], ["Admitted"]])
+    }))
 })
 
 describe("a new peer that cannot be written to disk", () => {
