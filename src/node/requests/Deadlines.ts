@@ -1,9 +1,9 @@
 /**
  * The clock by which reads and writes time out. It stands still while they wait only for a long
  * entry, so that they get their real replies. But an entry on trial ends only by its verdict, which
- * a node never finds if it is cut off or its disk hangs, even if it hears the leader's heartbeats.
- * So the node must prove again and again that it has searched all that the leader has committed: by
- * a read index (thesis 6.4).
+ * a node never finds if it is cut off or has no room for entries, even if it hears the leader's
+ * heartbeats. So the node must prove again and again that it has searched all that the leader has
+ * committed: by a read index (thesis 6.4).
  */
 import * as Durability from "../../raft/Durability.js"
 import type { Ref } from "../../raft/Event.js"
@@ -56,7 +56,10 @@ export class Deadlines {
 
   isSuspended(state: State): boolean {
     const { isBusy, needsVerdict } = this.#applying
-    return isBusy && state.leader !== undefined && state.now < Durability.leaderStalledAt(state) &&
+    // A follower that applies ahead of its disk gets its replies without that disk.
+    const needsDisk = state.role === "Leader" || state.config.limits.aheadBytes === undefined
+    return isBusy && state.leader !== undefined &&
+      (!needsDisk || state.now < Durability.leaderStalledAt(state)) &&
       (!needsVerdict || state.now < this.#provenAt + this.#timeoutTicks)
   }
 

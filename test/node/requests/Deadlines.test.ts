@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
 import { Deadlines } from "../../../src/node/requests/Deadlines.js"
-import { follower } from "../../raft/Fixtures.js"
+import { defaultLimits } from "../../../src/raft/Limits.js"
+import { follower, leader } from "../../raft/Fixtures.js"
 import * as TestCluster from "../TestCluster.js"
 
 type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
@@ -58,6 +59,16 @@ it("a long entry suspends no timeouts on a node that has no leader, or whose dis
     deadlines.isSuspended({ ...follower(), now: 99, ...each })
   )
   assert.deepStrictEqual(suspended, [true, false, false])
+})
+
+it("it does on a follower that applies ahead of its hung disk, but not on such a leader", () => {
+  const deadlines = new Deadlines({ isBusy: true, needsVerdict: false, searched: 0 }, 8)
+  const limits = { ...defaultLimits, aheadBytes: 100 }
+  const hung = { now: 99, writes: [{ seq: 1, last: 1, since: 0 }] }
+  const suspended = [follower, leader].map((role) =>
+    deadlines.isSuspended({ ...role({ limits }), ...hung })
+  )
+  assert.deepStrictEqual(suspended, [true, false])
 })
 
 it("deadlines count the time that the core of a busy node has left out", () => {
