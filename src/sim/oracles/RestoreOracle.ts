@@ -4,6 +4,7 @@
  * to which it has acknowledged more than it holds. No other peer is ever refused as such a copy.
  */
 import { Effect } from "effect"
+import { RECORD_WAIT_MILLIS } from "../../node/log/KnownPeers.js"
 import * as Configurations from "../../raft/Configuration.js"
 import type { NodeId } from "../../raft/Event.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
@@ -39,6 +40,12 @@ interface Folder {
 
 /** In how many heartbeat rounds a follower may reject what it has acknowledged. */
 const REJECTED_ROUNDS_LIMIT = 4
+
+/**
+ * An admission that takes longer may have stopped waiting for the disk, so that a crash forgets it.
+ * The margin is for fast clocks.
+ */
+const RECORDED_MICROS = 1_000 * RECORD_WAIT_MILLIS / 2
 
 export class RestoreOracle {
   readonly #world: World
@@ -103,10 +110,11 @@ export class RestoreOracle {
       admit: (peer, incarnation, lineage) =>
         Effect.suspend(() => {
           const knows = this.#folders.get(peer)!.refusedBy.has(self)
-          return Effect.tap(
-            knownPeers.admit(peer, incarnation, lineage),
-            (admission) => this.#decided(self, peer, lineage, admission, knows)
-          )
+          const askedMicros = this.#world.nowMicros
+          return Effect.tap(knownPeers.admit(peer, incarnation, lineage), (admission) => {
+            const isRecorded = this.#world.nowMicros - askedMicros < RECORDED_MICROS
+            this.#decided(self, peer, lineage, admission, { isRecorded, knows })
+          })
         }),
       wentBack: (peer) =>
         Effect.tap(knownPeers.wentBack(peer), () => {
@@ -122,13 +130,13 @@ export class RestoreOracle {
     peer: NodeId,
     lineage: Lineage | undefined,
     admission: Admission,
-    knows: boolean
+    { isRecorded, knows }: { readonly isRecorded: boolean; readonly knows: boolean }
   ): void {
     const { metBy, processes, restoredAfter } = this.#folders.get(peer)!
     const process = lineage === undefined ? 0 : processes.indexOf(lineage) + 1
     const isOnCopy = process > restoredAfter
     if (admission._tag === "Admitted") {
-      metBy.set(self, Math.max(process, metBy.get(self) ?? 0))
+      if (isRecorded) metBy.set(self, Math.max(process, metBy.get(self) ?? 0))
       if (!(isOnCopy && knows)) return
       return this.#world.violate(
         "old-copy-refused",
