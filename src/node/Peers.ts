@@ -18,6 +18,8 @@ export class Peers {
   #configuration: Configuration | undefined
   #parting: State["parting"] | undefined
   #lastCommitted: Configuration | undefined
+  /** Committed configurations that wait for the disk. None is skipped, as it may free an id. */
+  readonly #unreported: Array<Configuration> = []
 
   /** `membersCommitted` is called with each committed configuration (log/KnownPeers.ts). */
   constructor(
@@ -39,10 +41,14 @@ export class Peers {
       this.#parting = parting
       this.#network.setPeers(addressesOf(state), Configurations.featureLevel(configuration))
     }
-    // After a crash, a log without the removal must not meet a new node under the removed id.
-    if (configuration.index <= Math.min(commit, stable) && configuration !== this.#lastCommitted) {
+    if (configuration.index <= commit && configuration !== this.#lastCommitted) {
       this.#lastCommitted = configuration
-      this.#membersCommitted(configuration.index, Configurations.members(configuration))
+      this.#unreported.push(configuration)
+    }
+    // After a crash, a log without the removal must not meet a new node under the removed id.
+    while ((this.#unreported[0]?.index ?? Infinity) <= stable) {
+      const durable = this.#unreported.shift()!
+      this.#membersCommitted(durable.index, Configurations.members(durable))
     }
   }
 

@@ -62,6 +62,7 @@ describe("the list of peers", () => {
       configuration: replaced,
       earlierConfigurations: [bootstrap],
       commit: 7,
+      stable: 7,
       parting: { n2: { index: 7, until: 100 } }
     }
     const { peers, settled } = told(changed, { ...changed, parting: {} })
@@ -70,5 +71,13 @@ describe("the list of peers", () => {
       { n1: "a:1", n3: "a:3" }
     ])
     assert.deepStrictEqual(settled, [[7, ["n1", "n3"]]])
+  })
+
+  it("reaches the data folder only after the log, and then with each committed step", () => {
+    const removed: State = { ...booted, configuration: replaced, commit: 7 }
+    const added: State = { ...booted, configuration: { ...bootstrap, index: 9 }, commit: 9 }
+    assert.deepStrictEqual(told(removed, added).settled, [])
+    const { settled } = told(removed, added, { ...added, stable: 9 })
+    assert.deepStrictEqual(settled, [[7, ["n1", "n3"]], [9, ["n1", "n2"]]])
   })
 })

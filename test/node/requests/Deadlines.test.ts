@@ -73,6 +73,6 @@ it("it does on a follower that applies ahead of its hung disk, but not on such a
 
 it("deadlines count the time that the core of a busy node has left out", () => {
   const deadlines = new Deadlines({ isBusy: false, needsVerdict: false, searched: 0 }, 500)
-  deadlines.advance({ now: 0 } as never, 1, {} as never, 19)
+  deadlines.advance(follower(), 1, {} as never, 19)
   assert.strictEqual(deadlines.now({ now: 1 } as never), 20)
 })
