@@ -1,9 +1,14 @@
 /** A node that applies committed entries before its own fsync (`Limits.aheadBytes`). */
+import { Struct } from "effect"
 import { describe, expect, it } from "vitest"
+import type { Action } from "../../../src/raft/Action.js"
 import * as Durability from "../../../src/raft/Durability.js"
 import * as Entries from "../../../src/raft/Entry.js"
+import type { Event } from "../../../src/raft/Event.js"
 import { BULK_BYTES } from "../../../src/raft/Limits.js"
+import type { Message } from "../../../src/raft/Message.js"
 import * as ApplyAhead from "../../../src/raft/replication/ApplyAhead.js"
+import type { Limits, State } from "../../../src/raft/State.js"
 import { defaultLimits } from "../../../src/raft/State.js"
 import {
   accepted,
@@ -40,23 +45,27 @@ const limits = {
   appendBytes: ENTRY_BYTES
 }
 
-const sent = (actions) => actions.filter(({ _tag }) => _tag === "Send")
+type Actions = ReadonlyArray<Action>
 
-const entriesTo = (peer, actions) =>
-  sent(actions).flatMap(({ message, to }) => to === peer ? message.entries ?? [] : [])
+const sent = (actions: Actions) => actions.filter((action) => action._tag === "Send")
+
+const entriesTo = (peer: string, actions: Actions) =>
+  sent(actions).flatMap(({ message, to }) =>
+    to === peer && "entries" in message ? message.entries : []
+  )
     .map(({ index }) => index)
 
 /** The entry at `index` from n2, which has committed it without this node. */
-const next = (index, commit = index) =>
+const next = (index: number, commit = index) =>
   receive("n2", append(1, id(index > 1 ? 1 : 0, index - 1), [command(1, index)], commit))
 
-const upTo = (last) => Array.from({ length: last }, (_, at) => at + 1)
+const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1)
 
-const receipt = (verifiedTo, term = 1) => heartbeatResponse(term, 0, verifiedTo)
+const receipt = (verifiedTo: number) => heartbeatResponse(1, 0, verifiedTo)
 
 describe("a follower whose disk hangs", () => {
   /** It has received so many entries, and the first has waited for two ticks. */
-  const hung = (count, given = limits) =>
+  const hung = (count: number, given: Limits = limits) =>
     run(
       follower({ limits: given }),
       next(1),
@@ -84,7 +93,7 @@ describe("a follower whose disk hangs", () => {
   })
 
   it("sends a receipt for an empty append only if it lacks committed entries", () => {
-    const empty = (commit) => receive("n2", append(1, id(1, 1), [], commit))
+    const empty = (commit: number) => receive("n2", append(1, id(1, 1), [], commit))
     expect(sent(actionsOf(hung(1), empty(1)))).toEqual([])
     expect(sent(actionsOf(hung(1), empty(2)))).toEqual([send("n2", receipt(1))])
   })
@@ -131,15 +140,15 @@ describe("a node whose term is not durable", () => {
 
 describe("the leader of a follower whose disk hangs", () => {
   /** The follower n3 has been sent a window, which is the entries 2 and 3 of 11. */
-  const waiting = (commit, given = limits) => {
+  const waiting = (commit: number, given: Limits = limits) => {
     const [state] = run(leader({ limits: given }), propose(...upTo(10)))
     return run(state, persisted(state.seq), receive("n2", accepted(1, commit)))[0]
   }
 
   it("sends more for a receipt, but counts no entry as stored", () => {
     const [state, actions] = run(waiting(11), receive("n3", receipt(3)))
-    expect([entriesTo("n3", actions), state.progress["n3"].match]).toEqual([[4, 5], 1])
-    const unlimited = { ...limits, aheadBytes: undefined }
+    expect([entriesTo("n3", actions), state.progress["n3"]!.match]).toEqual([[4, 5], 1])
+    const unlimited = Struct.omit(limits, "aheadBytes")
     expect(sent(actionsOf(waiting(11, unlimited), receive("n3", receipt(3))))).toEqual([])
   })
 
@@ -156,7 +165,10 @@ describe("the leader of a follower whose disk hangs", () => {
   })
 
   it("ends an empty probe for a receipt, because its acceptance cannot come", () => {
-    const long = { _tag: "Propose", items: [{ ref: 1, bytes: new Uint8Array(2 * BULK_BYTES) }] }
+    const long: Event = {
+      _tag: "Propose",
+      items: [{ ref: 1, bytes: new Uint8Array(2 * BULK_BYTES) }]
+    }
     const [probing, probe] = run(
       elected({ limits: { ...defaultLimits, aheadBytes: 1e6 } }),
       long,
@@ -178,12 +190,13 @@ describe("the leader of a follower whose disk hangs", () => {
   })
 
   describe("chooses as its successor", () => {
-    const round = (state, ...peers) => {
+    const round = (state: State, ...peers: Array<string>) => {
       const [begun] = run(state, tick(2))
-      const answer = (peer) => heartbeatResponse(1, begun.round, begun.progress[peer].next - 1)
+      const answer = (peer: string) =>
+        heartbeatResponse(1, begun.round, begun.progress[peer]!.next - 1)
       return run(begun, ...peers.map((peer) => receive(peer, answer(peer))))[0]
     }
-    const chosen = (state) => run(state, transfer(1))[0].transfer.to
+    const chosen = (state: State) => run(state, transfer(1))[0].transfer?.to
     const heard = round(round(waiting(11), "n2", "n3"), "n3")
 
     it("the other follower, although the hung one has answered first", () => {
@@ -197,7 +210,7 @@ describe("the leader of a follower whose disk hangs", () => {
 })
 
 describe("a leader whose own disk is slow", () => {
-  const committed = (state, ...refs) => {
+  const committed = (state: State, ...refs: Array<number>) => {
     const [proposed] = run(state, propose(...refs))
     const answers = ["n2", "n3"].map((peer) => receive(peer, accepted(1, proposed.log.last)))
     return run(proposed, ...answers)[0]
@@ -215,7 +228,7 @@ describe("a leader whose own disk is slow", () => {
     "steps down some timeouts after the end of a stall that its followers have shared",
     (given, timeouts) => {
       let [state] = run(leader({ limits: given }), propose(1))
-      const fromAll = (message) => ["n2", "n3"].map((peer) => receive(peer, message))
+      const fromAll = (message: Message) => ["n2", "n3"].map((peer) => receive(peer, message))
       const wait = () => run(state, ...fromAll(heartbeatResponse(1, state.round, 2)), tick(1))[0]
       while (state.now < 60) state = wait()
       state = run(state, ...fromAll(accepted(1, 2)))[0]

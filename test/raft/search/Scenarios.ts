@@ -177,14 +177,14 @@ export const scenarios = {
   },
   "writes that wait for each disk": {
     voters: THREE,
-    limits: { aheadBytes: undefined },
+    limits: {},
     window: [14, 17],
     requests: asking({ 15: propose(1), 17: propose(2), 24: propose(3) })
   },
   "a follower runs ahead of its disk, up to the bound": {
     voters: THREE,
     hung: [14, "n3"],
-    limits: { inflightAppends: 1, inflightBytes: 33 },
+    limits: { aheadBytes: 99, inflightAppends: 1, inflightBytes: 33 },
     window: [17, 20],
     requests: (now) => reading("n3", [18, 20], asking(now < 22 ? writeAt(now) : {}))(now)
   },

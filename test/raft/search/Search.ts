@@ -30,7 +30,7 @@ export interface Scenario {
   readonly slowTicks?: ReadonlyArray<number>
   /** The disks of these nodes hang from this tick on, until the faults end. */
   readonly hung?: readonly [from: number, ...ids: ReadonlyArray<NodeId>]
-  /** Limits that differ from the defaults and from `AHEAD_BYTES`. */
+  /** Limits that differ from the core's defaults. Default `AHEAD`. */
   readonly limits?: Partial<States.Limits>
   /** What the nodes are asked to do in a tick. */
   readonly requests: (now: number) => ReadonlyArray<readonly [NodeId, Event]>
@@ -48,7 +48,7 @@ const RECOVERY_TICKS = 20 * ELECTION_TICKS
 const TICK_STEPS = 1_000
 
 /** Room for three commands. */
-const AHEAD_BYTES = 99
+const AHEAD = { aheadBytes: 99 }
 
 /** With this seed, n1 is the first leader. */
 const SEED = 54
@@ -100,8 +100,7 @@ export class Search {
           seed: SEED,
           limits: {
             ...States.defaultLimits,
-            aheadBytes: AHEAD_BYTES,
-            ...limits,
+            ...limits ?? AHEAD,
             ...waives && { leaseIdleTimeouts: 1 },
             ...slowTicks && { roundsPerTick: 2 }
           }
