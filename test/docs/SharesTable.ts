@@ -12,7 +12,10 @@ type Share = Exclude<keyof MemoryShares.Shares, keyof MemoryShares.Sizes>
 const holders: Readonly<Record<Share, readonly [string, string]>> = {
   keysBytes: ["keys and values", "keys are evicted, or writes are refused with `-OOM`"],
   queueBytes: ["each queue of writes", "writes are refused with `-TRYAGAIN`, or wait"],
-  logBytes: ["latest entries of the log", "older entries are read from the disk"],
+  logBytes: [
+    "latest entries of the log",
+    "older entries are read from the disk. If all [wait for a slow disk](consistency.md#a-slow-or-hung-disk), requests wait"
+  ],
   windowsBytes: [
     "data in flight to all followers",
     "the leader waits, but may always have 1 MiB in flight to each follower"

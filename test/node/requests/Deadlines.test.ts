@@ -61,7 +61,7 @@ it("a long entry suspends no timeouts on a node that has no leader, or whose dis
   assert.deepStrictEqual(suspended, [true, false, false])
 })
 
-it("it does on a follower that applies ahead of its hung disk, but not on such a leader", () => {
+it("a long entry does so on a follower that is ahead of its disk, but not on a leader", () => {
   const deadlines = new Deadlines({ isBusy: true, needsVerdict: false, searched: 0 }, 8)
   const limits = { ...defaultLimits, aheadBytes: 100 }
   const hung = { now: 99, writes: [{ seq: 1, last: 1, since: 0 }] }
