@@ -4,15 +4,24 @@ import type { State } from "../../raft/State.js"
 import type { Storage } from "../../service/Storage.js"
 import * as Ticker from "../Ticker.js"
 
-/** The core does not see a deferred fsync. Its wait counts from the first call after the write. */
+/**
+ * The core does not see a deferred fsync. Its wait counts from the first call after the write. The
+ * time behind earlier writes does not count, because a slow disk that works may have a long queue.
+ */
 export const make = ({ watchSync }: Storage["Type"]): (state: State) => number => {
   let isSynced: (() => boolean) | undefined
   let since = 0
-  return ({ configuration, now, writes }) => {
+  let last = { persistedSeq: 0, now: 0 }
+  /** A write has ended after this tick. */
+  let workedAt = 0
+  return ({ configuration, now, persistedSeq, writes }) => {
+    if (persistedSeq !== last.persistedSeq) workedAt = last.now
+    last = { persistedSeq, now }
     if (isSynced?.() !== false) {
       isSynced = Configurations.syncMode(configuration) === "always" ? undefined : watchSync?.()
       since = now
     }
-    return (now - Math.min(since, writes[0]?.since ?? now)) * Ticker.TICK_MILLIS
+    const writeSince = Math.max(writes[0]?.since ?? now, workedAt)
+    return (now - Math.min(since, writeSince)) * Ticker.TICK_MILLIS
   }
 }

@@ -1,15 +1,27 @@
 /**
  * Writes batches to the log, one at a time. Writes that arrive while a batch is being written form
- * the next batch. The writer uses callbacks instead of fibers, because waking a fiber takes as long
- * as a short fsync, and every client's write would wait for it.
+ * the next batches. The writer uses callbacks instead of fibers, because waking a fiber takes as
+ * long as a short fsync, and every client's write would wait for it.
+ *
+ * A batch holds what the disk writes in about half a second. A node may be many megabytes ahead of
+ * a slow disk. In one batch, they would look like a hang, and hold up a graceful shutdown.
  */
 import { Deferred, Effect, Exit } from "effect"
-import type { Scope } from "effect"
+import type { Clock, Scope } from "effect"
 import type { Write } from "../../raft/Action.js"
+import { sizeBytes } from "../../raft/Entry.js"
+import { defaultLimits } from "../../raft/Limits.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Storage, StorageError } from "../../service/Storage.js"
+import { UnsyncedLimit } from "./UnsyncedLimit.js"
+
+/** The least window of a follower is never split. */
+const LEAST_BATCH_BYTES = defaultLimits.inflightBytes
 
 export class DiskWriter {
   readonly #storage: Storage["Type"]
+  readonly #clock: Clock.Clock
+  readonly #limit = new UnsyncedLimit()
   readonly #durable: (seq: number) => void
   readonly #failure: Deferred.Deferred<never, StorageError>
   #queued: Array<Write> = []
@@ -19,10 +31,12 @@ export class DiskWriter {
 
   constructor(
     storage: Storage["Type"],
+    clock: Clock.Clock,
     durable: (seq: number) => void,
     failure: Deferred.Deferred<never, StorageError>
   ) {
     this.#storage = storage
+    this.#clock = clock
     this.#durable = durable
     this.#failure = failure
   }
@@ -45,14 +59,16 @@ export class DiskWriter {
   })
 
   #writeNext(): void {
-    const batch = this.#queued
+    if (this.#isWriting || this.#isClosed) return
+    const { batch, bytes } = this.#takeBatch()
     const last = batch[batch.length - 1]
-    if (last === undefined || this.#isWriting || this.#isClosed) return
-    this.#queued = []
+    if (last === undefined) return
+    const beganMillis = monotonicMillis(this.#clock)
     this.#isWriting = true
     const done = (exit: Exit.Exit<void, StorageError>): void => {
       this.#isWriting = false
       if (Exit.isSuccess(exit)) {
+        this.#limit.synced(bytes, monotonicMillis(this.#clock) - beganMillis)
         this.#durable(last.seq)
       } else {
         this.#isClosed = true
@@ -67,6 +83,18 @@ export class DiskWriter {
       done(Exit.die(defect))
     }
   }
+
+  /** The last write of a batch may exceed the limit. */
+  #takeBatch(): { readonly batch: ReadonlyArray<Write>; readonly bytes: number } {
+    const limitBytes = Math.max(LEAST_BATCH_BYTES, this.#limit.bytes)
+    let [count, bytes] = [0, 0]
+    while (count < this.#queued.length && bytes <= limitBytes) {
+      const write = this.#queued[count++]!
+      if (write._tag !== "Persist") continue
+      for (const entry of write.append) bytes += sizeBytes(entry)
+    }
+    return { batch: this.#queued.splice(0, count), bytes }
+  }
 }
 
 /**
@@ -78,9 +106,10 @@ export const make = (
   durable: (seq: number) => void
 ): Effect.Effect<DiskWriter, never, Scope.Scope> =>
   Effect.acquireRelease(
-    Effect.map(
+    Effect.zipWith(
+      Effect.clock,
       Deferred.make<never, StorageError>(),
-      (failure) => new DiskWriter(storage, durable, failure)
+      (clock, failure) => new DiskWriter(storage, clock, durable, failure)
     ),
     (writer) => writer.close
   )

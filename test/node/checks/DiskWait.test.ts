@@ -13,3 +13,12 @@ it("the wait for the disk includes a deferred fsync, for which no write waits", 
   isSynced = true
   expect(at(10_000)).toBe(0)
 })
+
+it("the wait leaves out the queue of a disk that works, but not that of one that hangs", () => {
+  const measure = DiskWait.make({} as never)
+  const at = (seconds: number, persistedSeq: number) => {
+    const now = Ticker.toTicks(1_000 * seconds)
+    return measure({ configuration: {}, now, persistedSeq, writes: [{ since: 0 }] } as never)
+  }
+  expect([at(4, 0), at(5, 1), at(6, 2), at(7, 3), at(12, 3)]).toEqual([4e3, 1e3, 1e3, 1e3, 6e3])
+})

@@ -23,6 +23,7 @@ import {
   id,
   leader,
   lonely,
+  members,
   persisted,
   propose,
   receive,
@@ -224,10 +225,13 @@ describe("a leader whose own disk is slow", () => {
     expect(ApplyAhead.mayPropose(committed(leader(), 1))).toBe(false)
   })
 
-  it.each([[limits, 4], [defaultLimits, 2]])(
+  it.each(
+    [[limits, "everysec", 4], [limits, undefined, 2], [defaultLimits, "everysec", 2]] as const
+  )(
     "steps down some timeouts after the end of a stall that its followers have shared",
-    (given, timeouts) => {
-      let [state] = run(leader({ limits: given }), propose(1))
+    (given, sync, timeouts) => {
+      const bootstrap = members(0, ["n1", "n2", "n3"], sync && { sync })
+      let [state] = run(leader({ bootstrap, limits: given }), propose(1))
       const fromAll = (message: Message) => ["n2", "n3"].map((peer) => receive(peer, message))
       const wait = () => run(state, ...fromAll(heartbeatResponse(1, state.round, 2)), tick(1))[0]
       while (state.now < 60) state = wait()

@@ -22,8 +22,8 @@ const STALLED_TIMEOUTS = 4
 /** The same after the other voters have stopped waiting for their disks. */
 const RECOVERY_TIMEOUTS = 2
 
-/** The same for a leader that serves meanwhile (`Limits.aheadBytes`). */
-const AHEAD_RECOVERY_TIMEOUTS = 4
+/** Under `everysec` and `Limits.aheadBytes` it gets as long again, up to so many ticks. */
+const DEFERRED_SYNC_TICKS = 60
 
 /** A leader may step down this number of ticks too late, because its clock advances in steps. */
 const LATE_TICKS = 2
@@ -134,9 +134,9 @@ export class AbdicationOracle implements StepOracle {
 
   /** Whether a majority without the leader shows no sign of a stalled disk. */
   #isReplaceable({ config, configuration, now, progress }: State): boolean {
-    const isAhead = config.limits.aheadBytes !== undefined
-    const timeouts = isAhead ? AHEAD_RECOVERY_TIMEOUTS : RECOVERY_TIMEOUTS
-    const since = now - timeouts * config.electionTimeoutTicks
+    const ticks = RECOVERY_TIMEOUTS * config.electionTimeoutTicks
+    const getsMore = config.limits.aheadBytes !== undefined && configuration.sync === "everysec"
+    const since = now - ticks - (getsMore ? Math.min(ticks, DEFERRED_SYNC_TICKS) : 0)
     const isWorking = (peer: NodeId) => (this.#storingAt.get(peer) ?? -Infinity) < since
     return Quorum.isMajority(configuration, Object.keys(progress).filter(isWorking))
   }
