@@ -7,6 +7,7 @@ import type { ScriptSettings, Words } from "../../contract/Command.js"
 import * as Levels from "../../contract/Levels.js"
 import * as EncodedRights from "../../kv/acl/EncodedRights.js"
 import * as Permissions from "../../kv/acl/Permissions.js"
+import { equals } from "../../kv/commands/DataCommand.js"
 import { defaultTermsAt } from "../../kv/commands/ScriptBudget.js"
 import * as SubscriberCounts from "../../kv/commands/SubscriberCounts.js"
 import * as CommandTable from "../../kv/CommandTable.js"
@@ -32,11 +33,7 @@ const rightsOf = (permissions: Permissions.Permissions): Uint8Array => {
 export const areStillHeld = (
   earlier: Permissions.Permissions,
   { permissions }: Client
-): boolean => {
-  const [old, present] = [rightsOf(earlier), rightsOf(permissions)]
-  return permissions === Permissions.ALL ||
-    (old.length === present.length && old.every((byte, at) => byte === present[at]))
-}
+): boolean => permissions === Permissions.ALL || equals(rightsOf(earlier), rightsOf(permissions))
 
 export const areNeeded = ({ group, kind }: Runnable): boolean =>
   group === "scripting" && kind === "Write"

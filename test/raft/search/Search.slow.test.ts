@@ -74,6 +74,7 @@ const bugs: ReadonlyArray<readonly [Mutant, keyof typeof scenarios, number, stri
   [byId("CG01"), "old data reaches a leader that reads", 1, "a read is recent"],
   [byId("CG02"), "old data reaches a leader that reads", 1, "during a lease"],
   [byId("CG03"), "a long message reaches the holder of a read lease", 1, "a lease"],
+  [byId("AH02"), "a follower runs ahead of its disk, up to the bound", 1, "disks of a majority"],
   [byId("Z70"), "the leader leaves a single voter", 2, "during a lease"],
   [byId("L14"), "writes", 2, "no majority is free to vote during a lease"]
 ]
