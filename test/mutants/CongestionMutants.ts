@@ -228,7 +228,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/Forwarding.ts",
     find: "state.role === \"Leader\" || applying.needsVerdict",
     replace: "true",
-    test: inCluster("with 90 writers at a follower")
+    test: inCluster("with 88 writers at a follower")
   },
   {
     id: "CG25",

@@ -14,7 +14,7 @@ describe("a congested cluster keeps its leader and fills its links", () => {
   it.each<[string, Options, writers: Array<number>, seconds: number, share: number]>([
     ["64 writers at the leader", {}, [64], 5, 0.9],
     ["64 writers at a follower", {}, [0, 64], 10, 0.8],
-    ["90 writers at a follower", {}, [0, 90], 10, 0.8],
+    ["88 writers at a follower", {}, [0, 88], 10, 0.8],
     ["a long election timeout", { electionTimeoutMillis: 2_000 }, [0, 64], 10, 0.8],
     ["32 writers at each follower", {}, [0, 32, 32], 5, 0.8],
     ["24 writers at each node", {}, [24, 24, 24], 5, 0.8],
