@@ -108,7 +108,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A leader proposes however far it is ahead of its disk",
     source: "analysis",
     file: AHEAD,
-    find: "Durability.pendingBytes(state) < Math.min(aheadBytes, inflightBytes) &&",
+    find: "Durability.pendingBytes(state) < Math.min(aheadBytes, LEAD_SHARE * inflightBytes) &&",
     replace: "aheadBytes > 0 &&",
     test: { file: SCRIPTS, name: "keeps its bound as the leader" }
   },

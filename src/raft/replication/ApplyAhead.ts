@@ -19,11 +19,16 @@ import * as Window from "./Window.js"
 /** A disk is late when a write has waited for so many ticks. */
 const LATE_TICKS = 2
 
+/**
+ * A leader may be this share of a window ahead of its disk. What it is ahead becomes one write, and
+ * on a slow disk a long write would cause an election.
+ */
+const LEAD_SHARE = 1 / 8
+
 /** Whether the leader may propose a batch although its own disk is still writing earlier ones. */
 export const mayPropose = (state: State): boolean => {
   const { aheadBytes = 0, inflightBytes } = state.config.limits
-  // In overload, a leader's disk must set the pace, or its backlog would cause an election.
-  return Durability.pendingBytes(state) < Math.min(aheadBytes, inflightBytes) &&
+  return Durability.pendingBytes(state) < Math.min(aheadBytes, LEAD_SHARE * inflightBytes) &&
     state.writes.every(({ last }) => last <= state.commit)
 }
 

@@ -217,8 +217,8 @@ describe("a leader whose own disk is slow", () => {
     return run(proposed, ...answers)[0]
   }
 
-  it("may propose again once the followers have committed, up to one window", () => {
-    const start = leader({ limits })
+  it("may propose again once the followers have committed, up to an eighth of a window", () => {
+    const start = leader({ limits: { ...limits, inflightBytes: 16 * ENTRY_BYTES } })
     expect(ApplyAhead.mayPropose(run(start, propose(1))[0])).toBe(false)
     expect(ApplyAhead.mayPropose(committed(start, 1))).toBe(true)
     expect(ApplyAhead.mayPropose(committed(start, 1, 2))).toBe(false)

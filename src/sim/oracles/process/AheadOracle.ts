@@ -12,6 +12,9 @@ import type { StepOracle, Stepped } from "./StepOracle.js"
 /** The kinds of messages that may wait for the disk. */
 const DEFERRED_KINDS = 6
 
+/** A leader may be this share of a window ahead of its disk. */
+const LEAD_SHARE = 1 / 8
+
 /** A voter counts as reachable for so many heartbeat intervals after an answer. */
 const LATE_HEARTBEATS = 2
 
@@ -71,7 +74,7 @@ export class AheadOracle implements StepOracle {
     if (isLeader && event._tag !== "Propose") return
     const { aheadBytes = 0, inflightBytes, windowsBytes = 0 } = limits
     const mostBytes = isLeader
-      ? Math.min(aheadBytes, inflightBytes)
+      ? Math.min(aheadBytes, LEAD_SHARE * inflightBytes)
       : aheadBytes + Math.max(inflightBytes, windowsBytes)
     const bytes = this.#writes.filter(({ seq }) => !isLeader || seq <= this.#earlierSeq)
       .reduce((sum, write) => sum + write.bytes, 0)
