@@ -25,6 +25,10 @@ describe("a cluster that can keep up", () => {
     (load) => expect(measure(load, SEED)).toMatchObject({ "failed %": 0, elections: 0 })
   )
 
+  it("wastes no slow fsync on a small batch in a burst", () => {
+    expect(measure("burst, one node, fsync 0.6 s", SEED)["p99 s"]).toBeLessThan(3)
+  })
+
   it("executes the write of a closed connection, and does so before a later write", () => {
     expect(measure("reconnect in a burst", SEED)).toMatchObject({ overtaken: 0, "failed %": 0 })
   })
