@@ -241,6 +241,21 @@ describe("a leader whose own disk is slow", () => {
     }
   )
 
+  it.each(
+    [
+      [limits, "everysec", 6, 6],
+      [limits, "everysec", 1, 3],
+      [limits, "everysec", 100, 30],
+      [limits, undefined, 6, 3],
+      [defaultLimits, "everysec", 6, 3]
+    ] as const
+  )("gets more time for a large write only under everysec", (given, sync, mebibytes, timeouts) => {
+    const bootstrap = members(0, ["n1", "n2", "n3"], sync && { sync })
+    const items = [{ ref: 1, bytes: new Uint8Array(mebibytes << 20) }]
+    const [state] = run(leader({ bootstrap, limits: given }), { _tag: "Propose", items })
+    expect(Durability.stepDownAt(state) - state.now).toBe(10 * timeouts)
+  })
+
   it("times each write from the end of the one before it", () => {
     const ahead = committed(committed(leader({ limits }), 1), 2)
     const [state] = run(ahead, tick(5), persisted(ahead.seq - 1))

@@ -25,6 +25,9 @@ const RECOVERY_TIMEOUTS = 2
 /** Under `everysec` and `Limits.aheadBytes` it gets as long again, up to so many ticks. */
 const DEFERRED_SYNC_TICKS = 60
 
+/** In that mode, a write also gets another election timeout for so many bytes. */
+const BYTES_PER_TIMEOUT = 2 << 20
+
 /** A leader may step down this number of ticks too late, because its clock advances in steps. */
 const LATE_TICKS = 2
 
@@ -47,6 +50,9 @@ export const hasStored = ({ after, before }: Stepped, follower: NodeId): boolean
 export const isReceipt = ({ after, event }: Stepped): boolean =>
   event._tag === "Receive" && event.message._tag === "HeartbeatResponse" &&
   event.message.term === after.term && event.message.round === 0
+
+const isOutOfStep = ({ config, configuration }: State): boolean =>
+  config.limits.aheadBytes !== undefined && configuration.sync === "everysec"
 
 export class AbdicationOracle implements StepOracle {
   readonly #world: World
@@ -88,7 +94,9 @@ export class AbdicationOracle implements StepOracle {
     if (after.configuration !== before.configuration) this.#dropAnswered(before)
     if (event._tag !== "Tick") return
     this.#dropAnswered(after)
-    const diskTimeouts = this.#isReplaceable(after) ? STALLED_TIMEOUTS : BUSY_TIMEOUTS
+    const bytes = isOutOfStep(after) ? after.writes[0]?.bytes ?? 0 : 0
+    const more = this.#isReplaceable(after) ? Math.floor(bytes / BYTES_PER_TIMEOUT) : Infinity
+    const diskTimeouts = Math.min(STALLED_TIMEOUTS + more, BUSY_TIMEOUTS)
     this.#checkAge(after, "a disk write", this.#writes[0], diskTimeouts)
     this.#checkAge(after, "a round of heartbeats", this.#rounds[0], BUSY_TIMEOUTS)
     const excused = Quorum.reached(after.configuration, (voter) => this.#excusedUpTo(after, voter))
@@ -133,10 +141,10 @@ export class AbdicationOracle implements StepOracle {
   }
 
   /** Whether a majority without the leader shows no sign of a stalled disk. */
-  #isReplaceable({ config, configuration, now, progress }: State): boolean {
+  #isReplaceable(state: State): boolean {
+    const { config, configuration, now, progress } = state
     const ticks = RECOVERY_TIMEOUTS * config.electionTimeoutTicks
-    const getsMore = config.limits.aheadBytes !== undefined && configuration.sync === "everysec"
-    const since = now - ticks - (getsMore ? Math.min(ticks, DEFERRED_SYNC_TICKS) : 0)
+    const since = now - ticks - (isOutOfStep(state) ? Math.min(ticks, DEFERRED_SYNC_TICKS) : 0)
     const isWorking = (peer: NodeId) => (this.#storingAt.get(peer) ?? -Infinity) < since
     return Quorum.isMajority(configuration, Object.keys(progress).filter(isWorking))
   }
