@@ -9,6 +9,7 @@ import { wrongArity } from "../contract/Words.js"
 import { read } from "./commands/BufferedReply.js"
 import { fitsAt, ofLimit } from "./commands/DataCommand.js"
 import type { DataCommand } from "./commands/DataCommand.js"
+import * as DryCommands from "./commands/DryCommands.js"
 import * as EditSeries from "./commands/EditSeries.js"
 import type { EntryBudget } from "./commands/EntryBudget.js"
 import * as CommandTable from "./CommandTable.js"
@@ -62,6 +63,7 @@ export const run = (
   if (command === undefined) return writer.error(NOT_UNDERSTOOD)
   if (!fitsAt(featureLevel, command, words)) return writer.error(wrongArity(command.name))
   const bytes = command.work?.(words, store) ?? 0
+  DryCommands.admit(command, words, store, bytes)
   const refusal = costs.refusal(store, command, words, bytes)
   if (refusal !== undefined) return writer.error(ofLimit({ budget: costs }, refusal))
   if (featureLevel >= Levels.EDITS_END_BY_NAME) EditSeries.endBefore(command, words, store)

@@ -127,8 +127,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K16",
     "A hash is modified while a snapshot reads it",
     "kv/store/Database.ts",
-    "isOfType && value.generation === this.shared.generation",
-    "isOfType"
+    "!isOfType || value.generation !== this.shared.generation",
+    "!isOfType"
   ),
   own(
     "K17",

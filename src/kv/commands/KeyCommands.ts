@@ -105,8 +105,9 @@ const copy: Run = (words, { featureLevel, index, reply, store }) => {
 
 const inspect =
   (describe: (record: KeyRecord, context: Context) => void): Run => (words, context) => {
-    const record = context.store.find(keyAt(words, 2))
-    context.store.shared.lookups.count(record !== undefined)
+    const key = keyAt(words, 2)
+    const record = context.store.find(key)
+    context.store.countLookup(key, record !== undefined, false)
     if (record === undefined) context.reply.nil()
     else describe(record, context)
   }

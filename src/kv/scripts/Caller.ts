@@ -18,6 +18,7 @@ import * as EncodedRights from "../acl/EncodedRights.js"
 import * as Permissions from "../acl/Permissions.js"
 import { fitsAt, ofLimit } from "../commands/DataCommand.js"
 import type { Context, DataCommand } from "../commands/DataCommand.js"
+import * as DryCommands from "../commands/DryCommands.js"
 import * as EditSeries from "../commands/EditSeries.js"
 import { WRITES_TOO_MUCH } from "../commands/EntryBudget.js"
 import * as Selection from "../commands/Selection.js"
@@ -115,6 +116,7 @@ export class Caller {
     const words = LoggedRequest.wordsOf(command, given)
     if (typeof words === "string") return reply.error(ofLimit(this.#context, words))
     const bytes = command.work?.(words, store) ?? 0
+    DryCommands.admit(command, words, store, bytes)
     if (command.kind === "Write" && bytes > store.limits.copied.one) {
       if (featureLevel < Levels.TRIALS) return reply.error(WRITES_TOO_MUCH)
       // Redis has no such limit, so no script is prepared for an error. Steps can be ended.

@@ -23,6 +23,7 @@ import { toText } from "../lua/Numbers.js"
 import { Table } from "../lua/Table.js"
 import { typeOf } from "../lua/Value.js"
 import type { Value } from "../lua/Value.js"
+import { guardOf, needsLog } from "../store/Guard.js"
 import { sizeOf, TEXT_LIMIT_BYTES } from "../store/ScriptTable.js"
 import { Caller } from "./Caller.js"
 import type { Find, Mode } from "./Caller.js"
@@ -104,6 +105,8 @@ export function* metered(context: Context, work: (meter: Meter) => Steps): Steps
   const budget = context.scripts!
   if (budget.stop !== undefined) return reply.error(budget.stop)
   const meter = new Meter(budget.settings.workBytes)
+  // Only a trial guards the memory.
+  if (guardOf(store.shared) !== undefined) meter.hasRoom = needsLog
   meter.spent = budget.spentBytes
   meter.surcharged = budget.surchargedBytes
   // Many short scripts pause as often as one long script.
@@ -263,6 +266,8 @@ export function* supervised<A extends object>(
   context: Context,
   meter: Meter
 ): StepsTo<A | undefined> {
+  // A dry run is too short for a trial, and has nothing to undo.
+  if (guardOf(context.store.shared) !== undefined) return (yield* once()) ?? needsLog()
   const result = yield* context.featureLevel < Levels.TRIALS
     ? once()
     : new Supervision(subject, meter, context).run(once)
@@ -286,12 +291,15 @@ function* run(input: Input, isSha: boolean, context: Context, find: Find, meter:
   const { featureLevel, store } = context
   const word = input.words[1]!
   const named = isSha ? textOf(word).toLowerCase() : undefined
+  const { scripts } = store.shared
+  const isDry = guardOf(store.shared) !== undefined
   const [sha, text] = named === undefined
     ? identify(word, context, meter)
-    : [named, store.shared.scripts.use(named)]
+    : [named, isDry ? scripts.peek(named) : scripts.use(named)]
+  if (isDry && (isSha ? text : scripts.peek(sha)) === undefined) needsLog()
   if (text === undefined) throw new LuaError(NO_SCRIPT)
   const { flags, program } = yield* compiled(sourceOf(sha, text, context), context, meter)
-  if (!isSha) store.shared.scripts.remember(sha, text)
+  if (!isSha && !isDry) scripts.remember(sha, text)
   const environment = featureLevel < Levels.FUNCTIONS ? withoutCoroutines : withCoroutines
   const start: Prepared["start"] = (lua, keys, args) => {
     lua.variables.set("KEYS", keys).set("ARGV", args)

@@ -1,7 +1,7 @@
 /**
  * EVAL and its relatives, and the subcommands of SCRIPT that use the table of scripts:
- * https://redis.io/docs/latest/commands/eval. All of them go through the log, because even a script
- * that only reads changes the order of that table.
+ * https://redis.io/docs/latest/commands/eval. None is a `Read`, because even a script that only
+ * reads may change that table. One that changes nothing is answered by a dry run (kv/DryRun.ts).
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"

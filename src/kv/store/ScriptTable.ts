@@ -59,6 +59,23 @@ export class ScriptTable {
     return text
   }
 
+  /**
+   * Like `use`, but keeps the order, for a dry run. Also undefined for a script that is halfway to
+   * being forgotten, because only an entry can move it to the end.
+   */
+  peek(sha: string): string | undefined {
+    const text = this.#recent.get(sha)
+    if (text === undefined) return this.#loaded.get(sha)
+    let [count, bytes] = [this.#recent.size, this.#recentBytes]
+    for (const [older, olderText] of this.#recent) {
+      if (2 * count <= this.#recentLimit && 2 * bytes <= LIMIT_BYTES - this.#loadedBytes) break
+      if (older === sha) return undefined
+      count--
+      bytes -= sizeOf(olderText)
+    }
+    return text
+  }
+
   /** Adds a script of EVAL, unless the loaded ones leave no room for it. */
   remember(sha: string, text: string): void {
     if (this.use(sha) !== undefined || !this.#hasRoom(text)) return

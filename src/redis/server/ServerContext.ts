@@ -7,6 +7,7 @@ import type { EventLoop } from "../../service/EventLoop.js"
 import type { Writer } from "../../wire/RespReply.js"
 import type { Client, Server } from "../commands/Command.js"
 import type { ConnectionTurns } from "./ConnectionTurns.js"
+import type { HeldWrites } from "./HeldWrites.js"
 import type { TimeSlices } from "./TimeSlices.js"
 
 /**
@@ -42,6 +43,7 @@ export interface Shared {
    */
   readonly out: Writer
   readonly turns: ConnectionTurns
+  readonly writes: HeldWrites
   /** Limits how long slow requests, such as KEYS, run in each event loop iteration. */
   readonly slices: TimeSlices
   /** Counts and logs that a connection is closed for its memory (ClientMemory.ts). */

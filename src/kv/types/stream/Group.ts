@@ -98,6 +98,12 @@ export class Group {
     return this.#consumer(name).size > 0
   }
 
+  /** Undefined if there is no such consumer. */
+  seenMillisOf(name: string): number | undefined {
+    const [consumer] = this.#consumer(name).items()
+    return consumer?.seenMillis
+  }
+
   /** Records that a consumer is active. Returns whether that has created it. */
   see(name: string, millis: number): boolean {
     const before = this.#consumer(name)

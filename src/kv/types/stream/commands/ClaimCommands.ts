@@ -68,7 +68,7 @@ function* claimAll(store: Database, found: Found, ids: ReadonlyArray<Id>, claim:
     }
     const isDue = pending === undefined
       ? isForced === true
-      : idleSince(pending.deliveredMillis, store.timeMillis) >= idleMillis
+      : idleSince(pending.deliveredMillis, store.readMillis) >= idleMillis
     if (!isDue) return false
     const counted = (pending?.deliveries ?? 1n) + (isJustId === true ? 0n : 1n)
     claimed.push(entry)
@@ -199,7 +199,7 @@ function* claimIdle(words: Words, context: Context): Steps.Steps {
   const [found, request] = [lookUpGroup(context, words), parseSearch(words)]
   if (typeof request === "string") return fail(context, request)
   if (typeof found === "string") return fail(context, found)
-  const { ids, next } = search(found, request, store.timeMillis)
+  const { ids, next } = search(found, request, store.readMillis)
   const { claimed, deleted } = yield* claimAll(store, found, ids, request.claim)
   reply.array(3)
   replyId(reply, next)
@@ -208,9 +208,9 @@ function* claimIdle(words: Words, context: Context): Steps.Steps {
   for (const id of deleted) replyId(reply, id)
 }
 
-const idleCost = groupCostAt(1, (found, words, { timeMillis }) => {
+const idleCost = groupCostAt(1, (found, words, { readMillis }) => {
   const request = parseSearch(words)
-  return typeof request === "string" ? 0 : search(found, request, timeMillis).costBytes
+  return typeof request === "string" ? 0 : search(found, request, readMillis).costBytes
 })
 
 const CLAIMING = "key group consumer min-idle-time"

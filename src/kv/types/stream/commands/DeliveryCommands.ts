@@ -1,4 +1,5 @@
 /** XREADGROUP, which delivers entries to the consumers of a group, and XACK. */
+import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as Steps from "../../../../base/Steps.js"
 import * as Command from "../../../../contract/Command.js"
 import type { Key } from "../../../../contract/Key.js"
@@ -11,6 +12,7 @@ import type { Waits } from "../../../commands/Wait.js"
 import type { Database } from "../../../store/Database.js"
 import { Lag } from "../Lag.js"
 import type { Entry } from "../Stream.js"
+import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
 import {
   changeGroup,
@@ -163,7 +165,7 @@ const refusalOf = (context: Context, { after, key }: Source, name: string): stri
   return typeof after === "string" ? after : undefined
 }
 
-/** If there are no new entries, nothing changes: as in Redis 7.0, the consumer is not even seen. */
+/** If there are no new entries, nothing changes. Only `sighting` then records the consumer. */
 const readAsGroup = parsed(parseRead, function*(request, context): Steps.Steps {
   const { reply, store } = context
   for (const source of request.sources) {
@@ -189,6 +191,37 @@ const readAsGroup = parsed(parseRead, function*(request, context): Steps.Steps {
     yield* Steps.over([deliveries], (delivery) => replyDelivery(reply, delivery))
   }
 })
+
+/** A consumer that polls is recorded as seen when this time has passed since its last record. */
+export const SEEN_GRAIN_MILLIS = 5_000
+
+/** No entry is pending after this id. The highest id would mean ">". */
+const AFTER_ALL = StreamId.format(StreamId.MAX - 1n)
+
+/**
+ * For an XREADGROUP that finds nothing: a request that only records its consumer as seen, as Redis
+ * does since 7.2. A read of pending entries does so at every feature level. Undefined if no record
+ * is due.
+ */
+export const sighting = (
+  words: Command.Words,
+  store: Database,
+  nowMillis: number
+): Command.Words | undefined => {
+  const request = parseRead(words)
+  if (typeof request === "string") return undefined
+  const { consumer, group: name, sources } = request
+  const groups = sources.map(({ key }) => find(store, key, name))
+  // The poll fails if a group is missing.
+  if (!groups.every((found) => found !== undefined)) return undefined
+  const isDue = ({ group, stream }: Found): boolean =>
+    nowMillis - (group.seenMillisOf(consumer) ?? -Infinity) > SEEN_GRAIN_MILLIS &&
+    stream.after(group.progress.lastId).size === 0
+  const keys = groups.filter(isDue).map(({ key }) => key)
+  if (keys.length === 0) return undefined
+  return ["xreadgroup", "group", name, consumer, "streams", ...keys, ...keys.map(() => AFTER_ALL)]
+    .map((word) => Latin1.encode(word))
+}
 
 const STREAM_IS_GONE = "UNBLOCKED the stream key no longer exists"
 const GROUP_IS_GONE = "NOGROUP the consumer group this client was blocked on no longer exists"

@@ -79,7 +79,7 @@ const groups = ofStream((stream, _, { reply, store }) => {
   }))
 })
 
-const consumers = ofStream((stream, words, { reply, store: { timeMillis } }) => {
+const consumers = ofStream((stream, words, { reply, store: { readMillis } }) => {
   const groupName = nameOf(words[3]!)
   if (groupName === undefined) return reply.error(NAME_TOO_LONG)
   const group = stream.group(groupName)
@@ -87,7 +87,7 @@ const consumers = ofStream((stream, words, { reply, store: { timeMillis } }) => 
   return replyMaps(reply, group.consumers, ({ name, seenMillis }) => ({
     name,
     pending: group.pendingOf(name).size,
-    idle: idleSince(seenMillis, timeMillis)
+    idle: idleSince(seenMillis, readMillis)
   }))
 })
 

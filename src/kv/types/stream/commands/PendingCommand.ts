@@ -78,7 +78,7 @@ function* replyFiltered(
 ): Steps.Steps {
   const idleOf = ({ consumer, deliveredMillis }: Pending): number => {
     examined?.(Steps.VISIT_BYTES + consumer.length)
-    return idleSince(deliveredMillis, store.timeMillis)
+    return idleSince(deliveredMillis, store.readMillis)
   }
   // The entries are counted first, so that they are not kept in memory.
   reply.array(yield* eachFound(group, filter, idleOf, () => {}))
