@@ -113,11 +113,12 @@ export class Oracles {
       }
     }
     this.#checkWritten(shell)
-    if (state.role === "Leader") {
-      this.#logs.set(state.term, state.log)
-      if (before.role !== "Leader") this.#elected(shell)
-      this.#checkProgress(cluster, shell)
-    }
+    // A node that is elected although it is no voter may step down in the same step.
+    const isElected = (before.role !== "Leader" && state.role === "Leader") ||
+      actions.some((each) => each._tag === "Observe" && each.observation._tag === "BecameLeader")
+    if (isElected || state.role === "Leader") this.#logs.set(state.term, state.log)
+    if (isElected) this.#elected(shell)
+    if (state.role === "Leader") this.#checkProgress(cluster, shell)
     this.#checkCommit(cluster, happened)
     for (const action of actions) {
       if (action._tag === "Observe") this.#checkObservation(shell, action.observation)

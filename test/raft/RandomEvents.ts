@@ -270,9 +270,11 @@ const drawReceive = (dice: Dice, state: State): Event => {
   const from = drawPeer(dice, state)
   const message = drawMessage(dice, state)
   if (dice.chance(0.7)) return { _tag: "Receive", from, message }
+  const sender = dice.chance(0.95) ? from : dice.pick(garbage)
   return {
     _tag: "Receive",
-    from: (dice.chance(0.95) ? from : dice.pick(garbage)) as NodeId,
+    // A vote for NaN would differ from itself.
+    from: (Number.isNaN(sender) ? "NaN" : sender) as NodeId,
     message: spoil(dice, message) as Message
   }
 }
