@@ -132,7 +132,7 @@ export class HeldWrites {
     return sinceMillis <= Math.max(this.#doubtfulUntilMillis, nowMillis - PATIENCE_MILLIS)
   }
 
-  /** This node may lag, so the answer is only a guess. */
+  /** Only a guess, by the log's clock and by a state that may lag. */
   #seemsIdle({ command, line, sinceMillis }: Write, { isScript, slot }: Candidate): boolean {
     const { loop, node, turns } = this.#parts
     if (line.logged > 0 || this.#followed < this.#unknown) return false
@@ -142,7 +142,7 @@ export class HeldWrites {
     if (isScript && this.#forecast.isIdle(slot)) return true
     const fromMillis = loop.monotonicMillis()
     if (turns.isOver(fromMillis)) return true
-    if (this.#run(command, loop.nowMillis(), () => this.#hasLeadersTime(0, Infinity))) return true
+    if (this.#run(command, 0, () => this.#hasLeadersTime(0, Infinity))) return true
     this.#forecast.wasted(slot, fromMillis, loop.monotonicMillis())
     return false
   }

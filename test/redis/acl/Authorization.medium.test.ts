@@ -260,6 +260,16 @@ describe("ACL LOAD", () => {
       expect(yield* (yield* logIn("eve")).ask("ACL WHOAMI")).toBe("eve")
     }))
 
+  it.scopedLive("applies to requests that change nothing, and to the calls of such scripts", () =>
+    Effect.gen(function*() {
+      const { load, logIn } = yield* serve({ ann: "" })
+      const ann = yield* logIn("ann")
+      const idle = ["LPOP other", "EVAL return(redis.call('lpop','other')) 0"]
+      for (const line of [...idle, ...idle]) expect(yield* ann.ask(line)).toBeNull()
+      yield* load({ ann: APP })
+      expect(yield* ann.all(...idle)).toEqual([NO_KEY, expect.stringMatching(/can't access/)])
+    }))
+
   it.scopedLive("ends a wait for a key that the user may not read any more", () =>
     Effect.gen(function*() {
       const { admin, load, logIn } = yield* serve({ ann: "" })

@@ -1,0 +1,263 @@
+/** A request that changes nothing needs no entry, and its client notices no other difference. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import * as Command from "../../../src/contract/Command.js"
+import type { Key } from "../../../src/contract/Key.js"
+import { claimOf } from "../../../src/contract/LeaseNames.js"
+import * as RedisServer from "../../../src/redis/server/Server.js"
+import { serve } from "../FakeServer.js"
+import { RawClient, request } from "../RawClient.js"
+
+const READS = "return(redis.call('get',KEYS[1]))"
+const POLLS = "redis.call('zremrangebyscore','due',0,50)return(redis.call('rpoplpush','none','to'))"
+const LIBRARY = "#!lua name=all\nredis.register_function('one', function() return 1 end)"
+
+const wordsOf = (line: string) => line.split(" ")
+
+const lines = (...requests: ReadonlyArray<string>): string =>
+  requests.map((line) => request(...wordsOf(line))).join("")
+
+const start = Effect.gen(function*() {
+  const { connect, node, where } = yield* serve()
+  const write = (...words: ReadonlyArray<string>) =>
+    node.apply(Command.encodeCall(Command.words(...words)))
+  write("FUNCTION", "LOAD", LIBRARY)
+  for (
+    const line of [
+      "SET lock theirs PX 10000",
+      "HSET hash field 1",
+      "ZADD due 100 job",
+      "XGROUP CREATE events group 0 MKSTREAM",
+      "XADD events 1-1 field value",
+      "XREADGROUP GROUP group dead STREAMS events >",
+      `EVAL ${READS} 1 lock`,
+      `EVAL ${POLLS} 0`
+    ]
+  ) write(...wordsOf(line))
+  const client = yield* connect
+  let [said, heard] = [0, 0]
+  /** Sends the requests one at a time on one connection, or together if a ";" joins them. */
+  const say = (...requests: ReadonlyArray<string>) =>
+    Effect.promise(async () => {
+      let text = ""
+      for (const line of requests) {
+        const end = `+${++said}\r\n`
+        client.send(lines(...line.split(";"), `ECHO +${said}`))
+        const all = await client.until((received) => received.endsWith(end))
+        text += all.slice(heard).replace(/\$\d+\r\n\+\d+\r\n$/, "")
+        heard = all.length
+      }
+      return text.trim().split("\r\n").join(" ")
+    })
+  return { client, connect, node, say, where, write, entries: () => node.senders.length }
+})
+
+describe("a request that changes nothing", () => {
+  it.scopedLive.each(
+    [
+      [`EVAL ${READS} 1 lock`, "$6 theirs"],
+      [`EVAL_RO ${READS} 1 lock`, "$6 theirs"],
+      [`EVAL ${POLLS} 0`, "$-1"],
+      ["FCALL one 0", ":1"],
+      ["SET lock mine NX PX 1000", "$-1"],
+      ["LPOP none", "$-1"],
+      ["DEL none", ":0"],
+      ["LPOP lock", "-WRONGTYPE Operation against a key holding the wrong kind of value"],
+      ["GETEX lock", "$6 theirs"],
+      ["HGETEX hash FIELDS 1 field", "*1 $1 1"],
+      ["XAUTOCLAIM events group live 600000 0", "*3 $3 0-0 *0 *0"],
+      ["XPENDING events group - + 9", "*1 *4 $3 1-1 $4 dead :4000 :1"],
+      ["XINFO CONSUMERS events group", "*1 *6 $4 name $4 dead $7 pending :1 $4 idle :4000"]
+    ] as const
+  )("costs no entry: %s", ([line, reply]) =>
+    Effect.gen(function*() {
+      const { entries, node, say } = yield* start
+      node.clocks.own = 4_000
+      for (let calls = 0; calls < 20; calls++) expect(yield* say(line)).toBe(reply)
+      expect(entries()).toBe(0)
+    }))
+
+  it.scopedLive.each(
+    [
+      ["a transaction", ["MULTI;LPOP none;EXEC"]],
+      ["tracking", ["HELLO 3", "CLIENT TRACKING ON", `EVAL ${READS} 1 lock`]],
+      ["a new script", ["EVAL return(7) 0", "EVAL return(7) 0"]],
+      ["EXPIRE", ["EXPIRE none 10"]]
+    ] as const
+  )("stays in the log with %s", ([, requests]) =>
+    Effect.gen(function*() {
+      const { entries, say } = yield* start
+      yield* say(...requests)
+      expect(entries()).toBe(1)
+    }))
+
+  it.scopedLive("is confirmed as a linearizable read in every read mode", () =>
+    Effect.gen(function*() {
+      const { node, say } = yield* start
+      node.allowsNow = () => true
+      for (const mode of ["lease", "local", "stale"]) yield* say(`RAFT READS ${mode}`, "LPOP none")
+      expect([node.modes, node.grantedNow]).toEqual([Array(3).fill("linearizable"), []])
+    }))
+
+  it.scopedLive("still goes by the time, although nothing was written meanwhile", () =>
+    Effect.gen(function*() {
+      const { entries, node, say } = yield* start
+      node.clocks.own = 10_000
+      yield* say("SET lock mine NX")
+      expect(entries()).toBe(1)
+      yield* say("XAUTOCLAIM events group live 9000 0")
+      expect(entries()).toBe(2)
+    }))
+
+  it.scopedLive("is counted, monitored and found in the slow log, once", () =>
+    Effect.gen(function*() {
+      const { connect, entries, node: { store: { lookups } }, say } = yield* start
+      const monitor = yield* connect
+      monitor.send(lines("MONITOR"))
+      yield* Effect.promise(() => monitor.until((text) => text.includes("OK")))
+      yield* say("CONFIG RESETSTAT", "CONFIG SET slowlog-log-slower-than 0")
+      yield* say("GETEX lock", "GETEX none", "LPOP lock")
+      expect([lookups.hits, lookups.misses, entries()]).toEqual([1, 1, 0])
+      expect(yield* say("INFO commandstats")).toMatch(
+        /getex:calls=2,.*lpop:calls=1,\S*failed_calls=1/
+      )
+      expect((yield* say("SLOWLOG GET 99")).match(/GETEX \$4 \w+/gi)).toHaveLength(2)
+      const shown = yield* Effect.promise(() => monitor.until((text) => text.includes("LPOP")))
+      expect(shown.match(/"GETEX" "\w+"/g)).toEqual([`"GETEX" "lock"`, `"GETEX" "none"`])
+    }))
+
+  it.scopedLive("invalidates no key of a client that tracks, and is tracked itself", () =>
+    Effect.gen(function*() {
+      const { connect, say } = yield* start
+      yield* say("HELLO 3", "CLIENT TRACKING ON", `EVAL ${READS} 1 lock`)
+      const other = yield* connect
+      const send = (line: string, reply: string) => {
+        other.send(lines(line))
+        return Effect.promise(() => other.until((text) => text.endsWith(reply)))
+      }
+      yield* send("SET lock mine NX", "$-1\r\n")
+      expect(yield* say("PING")).toBe("+PONG")
+      yield* send("DEL lock", ":1\r\n")
+      expect(yield* say("PING")).toMatch(/invalidate .* lock/)
+    }))
+
+  it.scopedLive("still ends the claim of getOrSet on a missing key", () =>
+    Effect.gen(function*() {
+      const { node, say } = yield* start
+      const claim = { process: 1, node: "n1", number: 1, ttlMillis: 1_000, permits: 1 }
+      node.apply(
+        Command.encode({ _tag: "TakeLease", ...claim, mode: "Wait", name: claimOf("none" as Key) })
+      )
+      expect(node.store.leases.counts.claims).toBe(1)
+      expect([yield* say("DEL none"), node.store.leases.counts.claims]).toEqual([":0", 0])
+    }))
+
+  it.scopedLive("keeps its place among the reads of its pipeline", () =>
+    Effect.gen(function*() {
+      const { client, node, write } = yield* start
+      node.held = true
+      client.send(lines("GET lock", "SET lock mine NX GET"))
+      const [, confirmation] = yield* Effect.promise(() => node.called(2))
+      confirmation!.answer()
+      const replies = yield* Effect.promise(() => client.until((text) => text.length >= 24))
+      write("DEL", "lock")
+      expect(replies).toBe("$6\r\ntheirs\r\n".repeat(2))
+    }))
+})
+
+describe("a held write enters the log", () => {
+  it.scopedLive("when its connection ends, and is then followed by a later write", () =>
+    Effect.gen(function*() {
+      const { client, connect, node, write } = yield* start
+      node.held = true
+      client.send(lines("SET lock mine NX"))
+      yield* Effect.promise(() => node.called(1))
+      client.socket.destroy()
+      const [, old] = yield* Effect.promise(() => node.called(2))
+      write("DEL", "lock")
+      const next = yield* connect
+      next.send(lines("DEL lock"))
+      const [, , confirmation] = yield* Effect.promise(() => node.called(3))
+      node.held = false
+      confirmation!.answer()
+      yield* Effect.promise(() => new Promise(setImmediate))
+      old!.answer()
+      expect(yield* Effect.promise(() => next.until((text) => text !== ""))).toBe(":1\r\n")
+    }))
+
+  it.effect("before the node stops", () =>
+    Effect.gen(function*() {
+      const scope = yield* Scope.make()
+      const { node, where } = yield* Scope.extend(serve(), scope)
+      node.apply(Command.encodeCall(Command.words("SET", "lock", "theirs")))
+      node.held = true
+      const client = yield* Effect.promise(() => RawClient.connect(where))
+      client.send(lines("SET lock mine NX"))
+      yield* Effect.promise(() => node.called(1))
+      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
+      const [, entry] = yield* Effect.promise(() => node.called(2))
+      entry!.answer()
+      yield* TestClock.adjust(RedisServer.LINGER_MILLIS + RedisServer.CLOSE_GRACE_MILLIS)
+      yield* Fiber.join(closing)
+      expect(yield* Effect.promise(() => client.ended())).toBe("$-1\r\n")
+    }))
+})
+
+describe.each([
+  "XREADGROUP GROUP group live STREAMS events >",
+  "XREADGROUP GROUP group live BLOCK 1 STREAMS events >"
+])("a consumer that finds nothing with %s", (poll) => {
+  const polling = (agoMillis: number) =>
+    Effect.gen(function*() {
+      const started = yield* start
+      const { node } = started
+      node.apply(Command.encode({ _tag: "Time", millis: node.clocks.own = Date.now() - agoMillis }))
+      const group = () => started.say("XINFO CONSUMERS events group")
+      return { ...started, group }
+    })
+
+  it.scopedLive("is listed as seen, by one entry for many polls", () =>
+    Effect.gen(function*() {
+      const { entries, group, say } = yield* polling(-3_600_000)
+      for (let polls = 0; polls < 20; polls++) expect(yield* say(poll)).toBe("*-1")
+      expect([entries(), yield* group()]).toEqual([1, expect.stringMatching(/live .* idle :0$/)])
+    }))
+
+  it.scopedLive("is seen again after five seconds, also in a full store", () =>
+    Effect.gen(function*() {
+      const { group, node, say } = yield* polling(5_001)
+      yield* say(poll)
+      node.apply(Command.encode({ _tag: "Time", millis: node.clocks.own = Date.now() }))
+      node.store.limitBytes = 1
+      expect([yield* say(poll), yield* group()]).toEqual([
+        "*-1",
+        expect.stringMatching(/live .* idle :0$/)
+      ])
+    }))
+
+  it.scopedLive("gets its reply although that entry is not committed, or is refused", () =>
+    Effect.gen(function*() {
+      const { client, node, say } = yield* polling(0)
+      node.holdsWrites = true
+      expect(yield* say(poll)).toBe("*-1")
+      const writes = node.calls.filter(({ kind }) => kind === "write")
+      expect(writes).toHaveLength(1)
+      writes[0]!.answer({ _tag: "Refused", reason: "NoLeader" })
+      expect([yield* say("PING"), client.socket.destroyed]).toEqual(["+PONG", false])
+    }))
+
+  it.scopedLive("stays deleted if the next request of its pipeline deletes it", () =>
+    Effect.gen(function*() {
+      const { client, group } = yield* polling(0)
+      client.send(lines(poll, "XGROUP DELCONSUMER events group live"))
+      yield* Effect.promise(() => client.until((text) => text.endsWith(":0\r\n")))
+      expect(yield* group()).not.toContain("live")
+    }))
+
+  it.scopedLive("is not created by a poll that fails", () =>
+    Effect.gen(function*() {
+      const { group, say } = yield* polling(0)
+      expect(yield* say(poll.replace("events >", "events none > >"))).toMatch(/^-NOGROUP/)
+      expect(yield* group()).not.toContain("live")
+    }))
+})
