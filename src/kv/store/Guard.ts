@@ -22,6 +22,12 @@ export class Guard extends Undo {
     this.hasLeadersTime = hasLeadersTime
   }
 
+  /** Also puts off the counts of the reads on a frozen view, which is a store of its own. */
+  extendTo(view: { undo: Undo | undefined }): void {
+    view.undo = this
+    this.counts.push(() => void (view.undo = undefined))
+  }
+
   override save(): never {
     return needsLog()
   }

@@ -27,6 +27,7 @@ import type { Shared } from "./Database.js"
 import { Drops } from "./Drops.js"
 import type { Listener, Observer } from "./Events.js"
 import * as Expiry from "./Expiry.js"
+import { guardOf } from "./Guard.js"
 import { HitCounts } from "./HitCounts.js"
 import { Keys } from "./Keys.js"
 import type { KeysView } from "./KeysView.js"
@@ -228,6 +229,7 @@ export class Store extends Database implements Shared {
     frozen.ownClock = this.ownClock
     frozen.turnover = this.turnover
     for (const listener of this.listeners) frozen.listeners.add(listener)
+    guardOf(this)?.extendTo(frozen)
     return frozen
   }
 
