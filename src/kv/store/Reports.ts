@@ -11,6 +11,7 @@ import type { Type } from "../types/Types.js"
 import type { ChangeHistory } from "./ChangeHistory.js"
 import type { Drops } from "./Drops.js"
 import type { Class, Listener, Message, Observer, Removal } from "./Events.js"
+import { guardOf } from "./Guard.js"
 import type { MessageHistory } from "./MessageHistory.js"
 import type { Undo } from "./Undo.js"
 
@@ -61,7 +62,8 @@ export class Reports {
 
   notified(kind: Class, event: string, key: Key): void {
     const { listeners } = this.#database.shared
-    if (listeners.size === 0) return
+    // A dry run must end here in any case, because other nodes may have listeners.
+    if (listeners.size === 0 && guardOf(this.#database.shared) === undefined) return
     this.#make(() => {
       for (const listener of listeners) listener.notified(kind, event, key, this.#database.number)
     })
