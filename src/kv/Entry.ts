@@ -13,6 +13,7 @@ import * as Filling from "./commands/Filling.js"
 import { findWellFormed, needsMemory, run } from "./Request.js"
 import type { Entry } from "./Request.js"
 import { isKill } from "./scripts/Trial.js"
+import { guardOf, needsLog } from "./store/Guard.js"
 import { transact } from "./Transaction.js"
 
 /**
@@ -37,6 +38,10 @@ const replyLimitOf = ({ isAsked, store }: Entry): number =>
 
 const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps.Steps | void => {
   const { store, writer } = entry
+  // Other entries change more than keys, and a kill acts by being in the log.
+  if (guardOf(store) !== undefined && (command?._tag !== "Call" || isKill(command.words))) {
+    needsLog()
+  }
   if (
     (command?._tag === "Call" || command?._tag === "Transaction") && command.settings !== undefined
   ) {
