@@ -5,6 +5,7 @@ import type { Key } from "../../../src/contract/Key.js"
 import { nameOf } from "../../../src/contract/LeaseNames.js"
 import * as TagKeys from "../../../src/contract/TagKeys.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
+import type { Store } from "../../../src/kv/store/Store.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import type { Calls, Event, Log, Read } from "./RandomLog.js"
 import { scriptOf } from "./Requests.js"
@@ -40,7 +41,7 @@ const commandsOf = ({ _tag, database, requests }: Calls): ReadonlyArray<Command.
 /** Receives each reply, digest and count on which the twins must agree. */
 type Observer = (value: string | number) => void
 
-class Twins {
+export class Twins {
   /** Only applies the log. */
   readonly #plain: Twin
   /** Serves reads, holds frozen views, and chooses the keys to evict. */
@@ -64,6 +65,11 @@ class Twins {
     this.#copier = new Twin("copier", layout)
     this.#copier.isAsked = false
     this.#all = [this.#plain, this.#reader, this.#restored, this.#copier]
+  }
+
+  /** The stores of the reader, which may do more of what is local, and of the plain twin. */
+  get stores(): readonly [reader: Store, plain: Store] {
+    return [this.#reader.store, this.#plain.store]
   }
 
   handle(event: Event): void {
