@@ -15,6 +15,7 @@ import { mutants as congestion } from "./CongestionMutants.js"
 import { mutants as counters } from "./CounterMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as dates } from "./DateMutants.js"
+import { mutants as dryRuns } from "./DryRunMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
 import { mutants as failovers } from "./FailoverMutants.js"
 import { mutants as featureLevels } from "./FeatureLevelMutants.js"
@@ -71,6 +72,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...calls,
   ...dates,
   ...cheapReads,
+  ...dryRuns,
   ...leftovers,
   ...model,
   ...loading,
