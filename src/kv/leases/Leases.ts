@@ -182,6 +182,10 @@ export class Leases {
     this.lastToken = lastToken
   }
 
+  isClaimed(key: Key): boolean {
+    return this.#claims > 0 && this.#queues.has(claimOf(key))
+  }
+
   /** Called when a key is written. Ends the lease on it (its claim) and any waiting requests. */
   written(key: Key): void {
     if (this.#claims > 0) this.#clear(claimOf(key))

@@ -79,7 +79,7 @@ export class Reports {
   /** A command writes or deletes the key, whether or not that changes it. */
   written(key: Key): void {
     const claims = this.#claims()
-    if (claims?.isEmpty === false) this.#make(() => claims.written(key))
+    if (claims?.isClaimed(key) === true) this.#make(() => claims.written(key))
   }
 
   /** A command deletes the key, whether or not it exists. */

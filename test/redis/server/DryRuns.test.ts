@@ -143,11 +143,12 @@ describe("a request that changes nothing", () => {
 
   it.scopedLive("still ends the claim of getOrSet on a missing key", () =>
     Effect.gen(function*() {
-      const { node, say } = yield* start
+      const { entries, node, say } = yield* start
       const claim = { process: 1, node: "n1", number: 1, ttlMillis: 1_000, permits: 1 }
       node.apply(
         Command.encode({ _tag: "TakeLease", ...claim, mode: "Wait", name: claimOf("none" as Key) })
       )
+      expect([yield* say("DEL other"), entries()]).toEqual([":0", 0])
       expect(node.store.leases.counts.claims).toBe(1)
       expect([yield* say("DEL none"), node.store.leases.counts.claims]).toEqual([":0", 0])
     }))
