@@ -3,4 +3,11 @@
  * count them as worse. Each is `{ rows, figure, upTo, reason }`: a pattern of the rows' names, the
  * name of a figure, the highest mean that is accepted for it, and what users get in return.
  */
-export const PRICES = []
+export const PRICES = [
+  { rows: /disk pauses 4 s.*BullMQ/, upTo: 12.5 },
+  { rows: /disk pauses 35 s.*connect: script$/, upTo: 2.8 }
+].map((price) => ({
+  ...price,
+  figure: "entries per call",
+  reason: "calls no longer pile up or fail in the pause, so they cost as much as without a fault"
+}))
