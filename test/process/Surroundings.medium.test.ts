@@ -100,6 +100,9 @@ describe.skipIf(process.platform !== "linux")("a log that cannot be written", ()
   })
 })
 
+/** The lock is a socket, and a running node may rename a new file while the folder is copied. */
+const isTransient = (path: string) => /lock-|\.new$/.test(path)
+
 describe.skipIf(process.platform === "win32")("a data folder that is replaced by a copy", () => {
   it.each(["always", "everysec"])("stops its node with --sync %s", async (sync) => {
     const [node] = (await Cluster.start({ size: 1, flags: ["--sync", sync] })).nodes
@@ -107,7 +110,7 @@ describe.skipIf(process.platform === "win32")("a data folder that is replaced by
     const client = await node!.connect()
     const copy = join(temporaryFolder(), "copy")
     await client.send("INCR", "count")
-    FileSystem.cpSync(folder, copy, { recursive: true, filter: (path) => !/lock-/.test(path) })
+    FileSystem.cpSync(folder, copy, { recursive: true, filter: (path) => !isTransient(path) })
     FileSystem.renameSync(folder, `${folder}.old`)
     FileSystem.symlinkSync(copy, folder)
     let acknowledged = 0
@@ -129,7 +132,7 @@ it.skipIf(process.platform === "win32")(
     const client = await node!.connect()
     FileSystem.cpSync(folder, `${folder}.copy`, {
       recursive: true,
-      filter: (path) => !/lock-/.test(path)
+      filter: (path) => !isTransient(path)
     })
     await client.send("SET", "key", "after the copy")
     FileSystem.renameSync(folder, `${folder}.original`)
