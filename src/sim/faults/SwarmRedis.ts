@@ -81,6 +81,7 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     application: "redis",
     redisClients,
     hasTtlReads: true,
+    hasIdleWrites: true,
     safetyMicros: safetyMicros + (long[0]?.forMicros ?? 0),
     faults: [...faults, ...added, ...long].sort((one, other) => one.atMicros - other.atMicros)
   })

@@ -51,7 +51,7 @@ export class RedisClient {
     this.#parts = parts
     this.transcript = {
       name: parts.name,
-      habits: RedisRequests.drawHabits(parts.dice),
+      habits: RedisRequests.drawHabits(parts.dice, parts.world.scenario.hasIdleWrites === true),
       calls: [],
       pushes: [],
       hasMetSnapshot: false

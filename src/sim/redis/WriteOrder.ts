@@ -1,0 +1,58 @@
+/**
+ * Notes which writes a new write must not pass, from the moment that the server starts it. That is
+ * before the node sees it, if the server holds it (redis/server/HeldWrites.ts). ConnectionOracle.ts
+ * checks that each of them takes effect first or never.
+ *
+ * These are the writes of its own connection, and those that a client may have given up
+ * (docs/consistency.md#a-write-that-has-timed-out). A node cannot know whether a close is on its
+ * way, so an old write counts even if its connection stays open.
+ */
+import type { Sender } from "../../node/requests/Sender.js"
+import type { HeldWrites } from "../../redis/server/HeldWrites.js"
+import type { World } from "../engine/World.js"
+import * as RedisRequests from "./RedisRequests.js"
+import type { Call } from "./Transcript.js"
+
+const OLD_MILLIS = 50
+
+/** A write that may still take effect. */
+export interface Open {
+  readonly tag: string
+  readonly sender: Sender
+  readonly sinceMillis: number
+  isBulk: boolean
+}
+
+/**
+ * The node gets this write. In a backlog, it may let it pass the unsent writes of another
+ * connection, unless it has seen that connection close (node/requests/Writes.ts).
+ */
+export const logged = (call: Call, own: Sender | undefined): void => {
+  call.follows &&= call.follows.filter(({ sender }) =>
+    sender === own || sender.hasEnded || sender.heldBack === 0
+  )
+}
+
+/** `started` returns the call with this tag. */
+export const watch = (world: World, writes: HeldWrites, started: (tag: string) => Call): void => {
+  const all = new Set<Open>()
+  const start = writes.start.bind(writes)
+  writes.start = (write, candidate) => {
+    const { command, sender, sinceMillis } = write
+    if (sender?.isRedisConnection !== true) return start(write, candidate)
+    const open: Open = { tag: RedisRequests.tagIn(command)!, sender, sinceMillis, isBulk: false }
+    const follows = started(open.tag).follows = [...all].filter((old) =>
+      old.sender === sender || old.sender.hasEnded || old.sinceMillis < sinceMillis - OLD_MILLIS
+    )
+    if (follows.some((old) => old.sender !== sender && old.sender.hasEnded)) {
+      world.marks.hit("write behind that of a closed connection")
+    }
+    all.add(open)
+    const answer: typeof write.answer = (outcome, isDry) => {
+      open.isBulk ||= sender.isBulk
+      if (outcome._tag !== "UnknownOutcome") all.delete(open)
+      write.answer(outcome, isDry)
+    }
+    start({ ...write, answer }, candidate)
+  }
+}
