@@ -18,18 +18,21 @@ const OLD_MILLIS = 50
 /** A write that may still take effect. */
 export interface Open {
   readonly tag: string
+  readonly call: Call
   readonly sender: Sender
   readonly sinceMillis: number
-  isBulk: boolean
+  /** Whether it was part of a bulk load when it ended. */
+  wasBulk?: boolean
 }
 
 /**
- * The node gets this write. In a backlog, it may let it pass the unsent writes of another
- * connection, unless it has seen that connection close (node/requests/Writes.ts).
+ * The node gets this write. In a backlog, it may let it pass the writes that it has got from
+ * another connection, unless it has seen that connection close (node/requests/Writes.ts).
  */
 export const logged = (call: Call, own: Sender | undefined): void => {
-  call.follows &&= call.follows.filter(({ sender }) =>
-    sender === own || sender.hasEnded || sender.heldBack === 0
+  call.isAtNode = true
+  call.follows &&= call.follows.filter((old) =>
+    old.sender === own || old.sender.hasEnded || !old.call.isAtNode
   )
 }
 
@@ -40,8 +43,9 @@ export const watch = (world: World, writes: HeldWrites, started: (tag: string) =
   writes.start = (write, candidate) => {
     const { command, sender, sinceMillis } = write
     if (sender?.isRedisConnection !== true) return start(write, candidate)
-    const open: Open = { tag: RedisRequests.tagIn(command)!, sender, sinceMillis, isBulk: false }
-    const follows = started(open.tag).follows = [...all].filter((old) =>
+    const tag = RedisRequests.tagIn(command)!
+    const open: Open = { tag, call: started(tag), sender, sinceMillis }
+    const follows = open.call.follows = [...all].filter((old) =>
       old.sender === sender || old.sender.hasEnded || old.sinceMillis < sinceMillis - OLD_MILLIS
     )
     if (follows.some((old) => old.sender !== sender && old.sender.hasEnded)) {
@@ -49,7 +53,7 @@ export const watch = (world: World, writes: HeldWrites, started: (tag: string) =
     }
     all.add(open)
     const answer: typeof write.answer = (outcome, isDry) => {
-      open.isBulk ||= sender.isBulk
+      open.wasBulk ||= sender.isBulk
       if (outcome._tag !== "UnknownOutcome") all.delete(open)
       write.answer(outcome, isDry)
     }
