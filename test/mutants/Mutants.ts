@@ -21,6 +21,7 @@ import { mutants as failovers } from "./FailoverMutants.js"
 import { mutants as featureLevels } from "./FeatureLevelMutants.js"
 import { mutants as fleet } from "./FleetMutants.js"
 import { mutants as guards } from "./GuardMutants.js"
+import { mutants as heldWrites } from "./HeldWriteMutants.js"
 import { mutants as holders } from "./HolderMutants.js"
 import { mutants as leases } from "./LeaseMutants.js"
 import { mutants as leftovers } from "./LeftoverMutants.js"
@@ -81,6 +82,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...adapters,
   ...simulate,
   ...redis,
+  ...heldWrites,
   ...quorums,
   ...changes,
   ...checks,
