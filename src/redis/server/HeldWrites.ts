@@ -12,6 +12,7 @@
  * - A held write is not answered while it must follow a write that is not applied.
  */
 import { Queue } from "../../base/Queue.js"
+import { SequenceMap } from "../../base/SequenceMap.js"
 import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
 import * as DryRun from "../../kv/DryRun.js"
 import type { Before, Node, ReadOutcome, WriteOutcome } from "../../node/Node.js"
@@ -38,6 +39,8 @@ export interface Write {
   readonly answer: (outcome: WriteOutcome, isDry: boolean) => void
   /** When it arrived, by `EventLoop.monotonicMillis`. */
   readonly sinceMillis: number
+  /** Its place in the order of arrival. `start` sets it. */
+  number: number
 }
 
 /** What is known of a request that may change nothing. */
@@ -73,7 +76,8 @@ export class HeldWrites {
   readonly #forecast = new Forecast()
   readonly #held = new Queue<Held>()
   /** The held and the logged writes without an outcome, in the order of their arrival. */
-  readonly #open = new Set<Write>()
+  readonly #open = new SequenceMap<Write>()
+  #arrivals = 0
   /** Writes that have arrived by this time may be given up, however young they are. */
   #doubtfulUntilMillis = -Infinity
   #lastMillis = -Infinity
@@ -89,7 +93,7 @@ export class HeldWrites {
   readonly write: Node["Type"]["write"] = (command, answer, before, sender) => {
     const sinceMillis = this.#parts.loop.monotonicMillis()
     const line = { held: 0, logged: 0 }
-    this.start({ line, command, sender, before, answer, sinceMillis }, undefined)
+    this.start({ line, command, sender, before, answer, sinceMillis, number: 0 }, undefined)
   }
 
   /** Calls `write.answer`, but not before it returns. Only `UnknownOutcome` may not be the last. */
@@ -99,7 +103,7 @@ export class HeldWrites {
     if (sinceMillis > this.#lastMillis + PATIENCE_MILLIS) this.doubt(sinceMillis + PATIENCE_MILLIS)
     if (write.sender?.hasEnded === true) this.doubt(sinceMillis)
     this.#lastMillis = sinceMillis
-    this.#open.add(write)
+    this.#open.add(write.number = ++this.#arrivals, write)
     if (candidate !== undefined && this.#seemsIdle(write, candidate)) {
       return this.#hold(write, candidate.slot)
     }
@@ -156,7 +160,7 @@ export class HeldWrites {
       held.confirmation = outcome
       if (held.isHeld) return turns.schedule(this)
       // The timeout of the write has begun anew in the log, but its client must not wait longer.
-      if (isLate(write, outcome) && this.#open.has(write)) write.answer(UNKNOWN, true)
+      if (isLate(write, outcome) && this.#open.get(write.number)) write.answer(UNKNOWN, true)
     }
     node.read(confirmed, "linearizable", undefined, write.sender)
   }
@@ -168,7 +172,7 @@ export class HeldWrites {
       else this.logAll()
       return true
     }
-    const [oldest] = this.#open
+    const [oldest] = this.#open.values()
     const mustFollow = oldest !== write && this.#mayBeGivenUp(oldest!, nowMillis)
     // In a backlog, the node knows best which writes may pass.
     if (this.#followed < this.#unknown || (mustFollow && oldest!.sender?.heldBack)) this.logAll()
@@ -232,7 +236,7 @@ export class HeldWrites {
   }
 
   #answer(write: Write, outcome: WriteOutcome, isDry: boolean): void {
-    this.#open.delete(write)
+    this.#open.take(write.number)
     write.answer(outcome, isDry)
   }
 }

@@ -57,6 +57,7 @@ const start = () => {
         sender,
         before,
         answer,
+        number: 0,
         command: encode(text),
         sinceMillis: clock.millis
       }
