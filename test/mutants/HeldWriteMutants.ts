@@ -11,7 +11,7 @@ const own = (
 
 const CONNECTION = "redis/server/ConnectionWrites.ts"
 
-export const mutants: ReadonlyArray<Mutant> = [
+const all: ReadonlyArray<Mutant> = [
   own(
     "HW01",
     "A held write is confirmed like a stale read",
@@ -104,5 +104,56 @@ export const mutants: ReadonlyArray<Mutant> = [
     "if (store.shared.overdue.wasMet) needsLog()",
     "",
     "kv/commands/DryCommands.ts"
+  ),
+  own(
+    "HW16",
+    "A node that stops refuses the writes that it has held",
+    "    writes.logAll()\n",
+    "",
+    "redis/server/Serving.ts"
+  ),
+  own(
+    "HW17",
+    "A write that enters the log late gets its whole timeout again",
+    "isLate(write, outcome) && ",
+    "false && "
+  ),
+  own(
+    "HW18",
+    "First dry runs ignore the time limit of a turn",
+    "if (turns.isOver(fromMillis)) return true",
+    ""
+  ),
+  own(
+    "HW19",
+    "The record of a polling consumer follows a later request that deletes the consumer",
+    "this.#line.held + this.#line.logged > 0 || ",
+    "",
+    CONNECTION
   )
 ]
+
+const unit = (name: string) => ({ file: "redis/server/HeldWrites.test.ts", name })
+const served = (name: string) => ({ file: "redis/server/DryRuns.test.ts", name })
+
+/** The simulator finds these mutants late, or never. */
+const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
+  HW02: unit("is refused when its confirmation times out, and never takes effect"),
+  HW05: unit("is followed by an entry if its outcome is unknown"),
+  HW06: unit("do so, too, if the first one turns out to write"),
+  HW07: unit("let the earlier reads run just before a dry answer, by the node's time"),
+  HW08: served("still goes by the time, although nothing was written meanwhile"),
+  HW09: unit("leave the earlier reads to an entry if a key is overdue"),
+  HW13: served("is followed by a later write once its connection has ended"),
+  HW14: unit("enters the log before a later write, if its connection has ended"),
+  HW15: served("is given up before a write meets a key that has just expired"),
+  HW16: served("before the node stops"),
+  HW17: unit("keeps its deadline if it enters the log late"),
+  HW18: unit("is that of a turn, for the first runs and for the deciding ones"),
+  HW19: served("stays deleted if the next request of its pipeline deletes it")
+}
+
+export const mutants: ReadonlyArray<Mutant> = all.map((mutant) => {
+  const test = TESTS[mutant.id]
+  return test === undefined ? mutant : { ...mutant, test }
+})

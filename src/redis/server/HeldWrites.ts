@@ -24,6 +24,9 @@ import { Forecast } from "./Forecast.js"
 /** A client may have given up an older write, although the node has not yet seen it close. */
 export const PATIENCE_MILLIS = 50
 
+/** About the CPU time that is wasted on a held write which enters the log untried. */
+const HOLD_MILLIS = 0.02
+
 /** The numbers of unanswered writes of one connection. At least one of them is 0. */
 export interface Line {
   held: number
@@ -118,7 +121,11 @@ export class HeldWrites {
   }
 
   logAll(): void {
-    while (!this.#held.isEmpty) this.#log(this.#take())
+    const nowMillis = this.#parts.loop.monotonicMillis()
+    for (let held = this.#held.first; held !== undefined; held = this.#held.first) {
+      this.#forecast.wasted(held.slot, nowMillis - HOLD_MILLIS, nowMillis)
+      this.#log(this.#take())
+    }
   }
 
   /** Decides the held writes in their order, within the time of a turn. */

@@ -297,6 +297,16 @@ describe("the time for dry runs", () => {
     expect(clock.runs).toBeGreaterThan(16)
   })
 
+  it("is hardly spent on a command that a write of its pipeline always follows", () => {
+    const { answer, clock, one } = start()
+    for (let pipelines = 0; pipelines < 100; pipelines++) {
+      one.send(TAKE)
+      one.send("INCR n")
+      answer("write")
+    }
+    expect(clock.runs).toBe(16)
+  })
+
   it("is spent once on a script that has lately changed nothing", () => {
     const { answer, clock, elsewhere, one } = start()
     elsewhere("EVAL return(1) 0")
