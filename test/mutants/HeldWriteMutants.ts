@@ -144,13 +144,19 @@ const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
   HW07: unit("let the earlier reads run just before a dry answer, by the node's time"),
   HW08: served("still goes by the time, although nothing was written meanwhile"),
   HW09: unit("leave the earlier reads to an entry if a key is overdue"),
-  HW13: served("is followed by a later write once its connection has ended"),
+  HW13: served("when its connection ends, and no later write passes it"),
   HW14: unit("enters the log before a later write, if its connection has ended"),
-  HW15: served("is given up before a write meets a key that has just expired"),
+  HW15: {
+    file: "kv/dry/GivingUp.test.ts",
+    name: "is given up if it meets an overdue key, but not beside one"
+  },
   HW16: served("before the node stops"),
   HW17: unit("keeps its deadline if it enters the log late"),
   HW18: unit("is that of a turn, for the first runs and for the deciding ones"),
-  HW19: served("stays deleted if the next request of its pipeline deletes it")
+  HW19: served(
+    "a consumer that finds nothing with XREADGROUP GROUP group live STREAMS events > " +
+      "stays deleted if the next request of its pipeline deletes it"
+  )
 }
 
 export const mutants: ReadonlyArray<Mutant> = all.map((mutant) => {

@@ -66,5 +66,18 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "node/LogGrowth.medium.test.ts",
       name: "if it has applied the flush just before a script that it abandons"
     }
+  },
+  {
+    id: "G21",
+    title: "A client that connects after the last one has left shortens the leaderless timeout",
+    source: "raftcache 1b1a4129",
+    application: "redis",
+    file: "redis/server/Serving.ts",
+    find: "Effect.delay(server.connections.size > 0 ? look : rest, CHECK_MILLIS)",
+    replace: "server.connections.size > 0 ? Effect.delay(look, CHECK_MILLIS) : rest",
+    test: {
+      file: "redis/server/Leaderless.test.ts",
+      name: "counts the time once, although its only clients come and go"
+    }
   }
 ]

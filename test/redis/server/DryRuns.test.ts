@@ -1,9 +1,11 @@
 /** A request that changes nothing needs no entry, and its client notices no other difference. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import { vi } from "vitest"
 import * as Command from "../../../src/contract/Command.js"
 import type { Key } from "../../../src/contract/Key.js"
 import { claimOf } from "../../../src/contract/LeaseNames.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
@@ -167,9 +169,17 @@ describe("a request that changes nothing", () => {
 })
 
 describe("a held write enters the log", () => {
-  it.scopedLive("when its connection ends, and is then followed by a later write", () =>
+  it.scopedLive("when its connection ends, and no later write passes it", () =>
     Effect.gen(function*() {
-      const { client, connect, node, write } = yield* start
+      const { client, connect, node, say, write } = yield* start
+      // On a busy node whose clock then stands still, only the close makes the write doubtful.
+      const clock = vi.spyOn(EventLoopLive.service, "monotonicMillis")
+      yield* Effect.addFinalizer(() => Effect.sync(() => clock.mockRestore()))
+      for (const millis of [0, 40, 80]) {
+        clock.mockReturnValue(1e9 + millis)
+        yield* say("INCR n")
+      }
+      node.calls.length = 0
       node.held = true
       client.send(lines("SET lock mine NX"))
       yield* Effect.promise(() => node.called(1))
@@ -196,11 +206,14 @@ describe("a held write enters the log", () => {
       client.send(lines("SET lock mine NX"))
       yield* Effect.promise(() => node.called(1))
       const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
-      const [, entry] = yield* Effect.promise(() => node.called(2))
-      entry!.answer()
+      while (!node.hasLeft) yield* Effect.yieldNow()
+      const [confirmation, entry] = node.calls
+      node.apply(Command.encodeCall(Command.words("DEL", "lock")))
+      confirmation!.answer()
+      entry?.answer()
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS + RedisServer.CLOSE_GRACE_MILLIS)
       yield* Fiber.join(closing)
-      expect(yield* Effect.promise(() => client.ended())).toBe("$-1\r\n")
+      expect(yield* Effect.promise(() => client.ended())).toBe("+OK\r\n")
     }))
 })
 
