@@ -126,9 +126,9 @@ const all: ReadonlyArray<Mutant> = [
   ),
   own(
     "HW19",
-    "The record of a polling consumer follows a later request that deletes the consumer",
-    "this.#line.held + this.#line.logged > 0 || ",
-    "",
+    "A poll is answered before the record of its consumer, which can then undo a deletion",
+    "isOpen && isDry",
+    "false && isDry",
     CONNECTION
   )
 ]
@@ -155,7 +155,7 @@ const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
   HW18: unit("is that of a turn, for the first runs and for the deciding ones"),
   HW19: served(
     "a consumer that finds nothing with XREADGROUP GROUP group live STREAMS events > " +
-      "stays deleted if the next request of its pipeline deletes it"
+      "gets its reply although that entry is refused"
   )
 }
 

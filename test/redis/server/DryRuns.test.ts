@@ -93,6 +93,14 @@ describe("a request that changes nothing", () => {
       expect(entries()).toBe(1)
     }))
 
+  it.scopedLive("costs no entry for a group with many consumers", () =>
+    Effect.gen(function*() {
+      const { entries, say, write } = yield* start
+      for (let at = 0; at < 30; at++) write("XGROUP", "CREATECONSUMER", "events", "group", `${at}`)
+      expect([yield* say("XINFO CONSUMERS events group"), entries()])
+        .toEqual([expect.stringMatching(/^\*31 /), 0])
+    }))
+
   it.scopedLive("is confirmed as a linearizable read in every read mode", () =>
     Effect.gen(function*() {
       const { node, say } = yield* start
@@ -249,15 +257,29 @@ describe.each([
       ])
     }))
 
-  it.scopedLive("gets its reply although that entry is not committed, or is refused", () =>
+  it.scopedLive("is seen although other requests share its pipeline", () =>
     Effect.gen(function*() {
-      const { client, node, say } = yield* polling(0)
+      const { group, say } = yield* polling(0)
+      yield* say(["SET a 1", poll, poll.replace("live", "other"), "SET b 1"].join(";"))
+      expect(yield* group()).toMatch(/live .* other/)
+    }))
+
+  it.scopedLive("gets its reply although that entry is refused", () =>
+    Effect.gen(function*() {
+      const { client, entries, node, where } = yield* polling(0)
       node.holdsWrites = true
-      expect(yield* say(poll)).toBe("*-1")
-      const writes = node.calls.filter(({ kind }) => kind === "write")
-      expect(writes).toHaveLength(1)
-      writes[0]!.answer({ _tag: "Refused", reason: "NoLeader" })
-      expect([yield* say("PING"), client.socket.destroyed]).toEqual(["+PONG", false])
+      client.send(lines(poll, poll))
+      const calls = yield* Effect.promise(() => node.called(3))
+      // Only a poll that does not block has always waited for an entry.
+      const replies = () => Effect.promise(() => client.until((text) => text.length >= 10))
+      if (poll.includes("BLOCK")) yield* replies()
+      else {
+        yield* Effect.promise(() => RawClient.converse(where, lines("PING")))
+        expect(client.received).toBe("")
+      }
+      expect(entries()).toBe(1)
+      calls[0]!.answer({ _tag: "Refused", reason: "NoLeader" })
+      expect(yield* replies()).toBe("*-1\r\n".repeat(2))
     }))
 
   it.scopedLive("stays deleted if the next request of its pipeline deletes it", () =>

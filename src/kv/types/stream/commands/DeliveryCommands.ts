@@ -199,7 +199,7 @@ export const SEEN_GRAIN_MILLIS = 5_000
 const AFTER_ALL = StreamId.format(StreamId.MAX - 1n)
 
 /**
- * For an XREADGROUP that finds nothing: a request that only records its consumer as seen, as Redis
+ * For an XREADGROUP that may find nothing: a request that only records its consumer as seen, as Redis
  * does since 7.2. A read of pending entries does so at every feature level. Undefined if no record
  * is due.
  */
@@ -211,6 +211,8 @@ export const sighting = (
   const request = parseRead(words)
   if (typeof request === "string") return undefined
   const { consumer, group: name, sources } = request
+  // A read of pending entries records the consumer itself, and an invalid id is an error.
+  if (sources.some(({ after }) => after !== undefined)) return undefined
   const groups = sources.map(({ key }) => find(store, key, name))
   // The poll fails if a group is missing.
   if (!groups.every((found) => found !== undefined)) return undefined

@@ -7,6 +7,7 @@ import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import { NOT_AN_INTEGER, subcommandSyntaxError, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
+import { guardOf } from "../../../store/Guard.js"
 import { UNKNOWN } from "../Group.js"
 import type { Group, Pending } from "../Group.js"
 import { Lag } from "../Lag.js"
@@ -44,14 +45,17 @@ function* replyMap(reply: Reply, fields: Readonly<Record<string, Field>>): Steps
   }
 }
 
-/** A map takes so long that each is a step. */
+/** A map takes so long that each is a step. A dry run cannot pause, and limits the cost instead. */
 function* replyMaps<A>(
-  reply: Reply,
+  { reply, store }: Context,
   span: Span<A>,
   fieldsOf: (item: A) => Readonly<Record<string, Field>>
 ): Steps.Steps {
   reply.array(span.size)
-  for (const item of span.items()) yield* Steps.andRest(replyMap(reply, fieldsOf(item)))
+  for (const item of span.items()) {
+    yield* replyMap(reply, fieldsOf(item)) ?? []
+    if (guardOf(store.shared) === undefined) yield
+  }
 }
 
 /** `run` gets a copy of the stream, which later writes do not change. */
@@ -69,9 +73,9 @@ const progressOf = ({ progress }: Group, lag: Lag) => ({
   lag: lag.of(progress)
 })
 
-const groups = ofStream((stream, _, { reply, store }) => {
-  const lag = new Lag(stream, store.featureLevel)
-  return replyMaps(reply, stream.groups, (group) => ({
+const groups = ofStream((stream, _, context) => {
+  const lag = new Lag(stream, context.store.featureLevel)
+  return replyMaps(context, stream.groups, (group) => ({
     name: group.name,
     consumers: group.consumers.size,
     pending: group.pending().size,
@@ -79,12 +83,13 @@ const groups = ofStream((stream, _, { reply, store }) => {
   }))
 })
 
-const consumers = ofStream((stream, words, { reply, store: { readMillis } }) => {
+const consumers = ofStream((stream, words, context) => {
+  const { reply, store: { readMillis } } = context
   const groupName = nameOf(words[3]!)
   if (groupName === undefined) return reply.error(NAME_TOO_LONG)
   const group = stream.group(groupName)
   if (!group.exists) return reply.error(noGroup(keyAt(words, 2), groupName))
-  return replyMaps(reply, group.consumers, ({ name, seenMillis }) => ({
+  return replyMaps(context, group.consumers, ({ name, seenMillis }) => ({
     name,
     pending: group.pendingOf(name).size,
     idle: idleSince(seenMillis, readMillis)
@@ -120,13 +125,14 @@ const pendingFieldsOf = (reply: Reply, all: Span<Pending>, count: number, showsO
   }
 })
 
-const replyFull = (reply: Reply, stream: Stream, lag: Lag, count: number): Steps.Steps => {
+const replyFull = (context: Context, stream: Stream, lag: Lag, count: number): Steps.Steps => {
+  const { reply } = context
   const fieldsOf = (group: Group) => ({
     name: group.name,
     ...progressOf(group, lag),
     ...pendingFieldsOf(reply, group.pending(), count, true),
     consumers: () =>
-      replyMaps(reply, group.consumers, ({ name, seenMillis }) => ({
+      replyMaps(context, group.consumers, ({ name, seenMillis }) => ({
         name,
         "seen-time": seenMillis,
         ...pendingFieldsOf(reply, group.pendingOf(name), count, false)
@@ -135,7 +141,7 @@ const replyFull = (reply: Reply, stream: Stream, lag: Lag, count: number): Steps
   return replyMap(reply, {
     ...overviewOf(stream),
     entries: () => replyEntries(reply, stream.entries.take(count)),
-    groups: () => replyMaps(reply, stream.groups, fieldsOf)
+    groups: () => replyMaps(context, stream.groups, fieldsOf)
   })
 }
 
@@ -153,14 +159,15 @@ const fullCountOf = (words: Words): number | undefined | string => {
   return count < 0 ? DEFAULT_COUNT : Number(count) || Infinity
 }
 
-const describe = ofStream((stream, words, { reply, store }) => {
+const describe = ofStream((stream, words, context) => {
+  const { reply, store } = context
   const { repliedBytes } = store.limits
   const count = fullCountOf(words)
   if (typeof count === "string") return reply.error(count)
   if (count !== undefined) {
     const isTooLong = stream.entries.take(count).lengthBytes > repliedBytes
     if (isTooLong) return reply.error(tooLong(repliedBytes))
-    return replyFull(reply, stream, new Lag(stream, store.featureLevel), count)
+    return replyFull(context, stream, new Lag(stream, store.featureLevel), count)
   }
   const fieldOf = (entry: Entry | undefined): Field =>
     entry && (() => Steps.spent(replyEntry(reply, entry)))
