@@ -71,7 +71,10 @@ export class UnappliedKeys {
     this.#examined = EntryIds.make(entry.term, index)
     const command = Proposal.commandIn(entry)
     const footprint = command === undefined ? NOTHING : this.#footprintOf?.(command)
-    if (footprint === undefined || this.#touchedAt.size + footprint.keys.length > this.#keysLimit) {
+    // The first command after a configuration may bring a feature level, which changes some reads.
+    const isFirst = command !== undefined && (log.at(index - 1)?.kind ?? "Command") !== "Command"
+    const keys = isFirst ? Infinity : this.#touchedAt.size + (footprint?.keys.length ?? 0)
+    if (footprint === undefined || keys > this.#keysLimit) {
       this.#touchedAt.clear()
       this.#allTouchedAt = index
       // The entry may set the time back.

@@ -4,6 +4,7 @@ import {
   REMEMBERED_KEYS,
   UnappliedKeys
 } from "../../../src/node/requests/UnappliedKeys.js"
+import * as Configurations from "../../../src/raft/Configuration.js"
 import * as Entries from "../../../src/raft/Entry.js"
 import * as EntryIds from "../../../src/raft/EntryId.js"
 import * as Logs from "../../../src/raft/Log.js"
@@ -40,6 +41,19 @@ describe("while entries wait to be applied", () => {
     const freeKeys = (applied: number) => ["a", "b", "c"].filter((key) => isFree(log, applied, key))
     assert.deepStrictEqual([0, 1, 2].map(freeKeys), [["c"], ["a", "c"], ["a", "b", "c"]])
     assert.strictEqual(counted.examined, 3)
+  })
+
+  it("the first command at a new feature level touches every key, whose size it may change", () => {
+    const raised = Entries.configuration(1, 1, { ...Configurations.bootstrap(["n1"]), index: 1 })
+    const log = Logs.fromEntries(
+      [raised, ...entriesOf(1, 2, [{ keys: [] }, { keys: [] }])],
+      EntryIds.zero
+    )
+    assert.deepStrictEqual([0, 1, 2].map((applied) => make().isFree(log, applied, "c")), [
+      false,
+      false,
+      true
+    ])
   })
 
   it("entries beyond the horizon do not count", () => {
