@@ -7,6 +7,7 @@ import * as Steps from "../base/Steps.js"
 import { ReplyEncoder } from "../contract/replies/ReplyEncoder.js"
 import { EntryBudget } from "./commands/EntryBudget.js"
 import { applyEntry } from "./Entry.js"
+import * as Eviction from "./store/Eviction.js"
 import { Guard, NEEDS_LOG } from "./store/Guard.js"
 import type { Store } from "./store/Store.js"
 
@@ -41,8 +42,10 @@ export const run = (
   command: Uint8Array,
   { draw, featureLevel, hasLeadersTime, nowMillis }: Conditions
 ): Result | undefined => {
-  // The store learns of a new level by its next entry. If it is full, an eviction may precede that.
-  if (store.isChanging || store.featureLevel !== featureLevel || store.isFull) return undefined
+  // The store learns of a new level by its next entry.
+  if (store.isChanging || store.featureLevel !== featureLevel) return undefined
+  // An eviction or a new limit would precede the entry.
+  if (store.isFull || Eviction.isOverLimit(store)) return undefined
   if (command.length > COMMAND_LIMIT_BYTES) return undefined
   const { overdue, scriptReads } = store
   const guard = store.undo = new Guard(hasLeadersTime)

@@ -205,7 +205,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A full store has dry runs",
     source: "analysis",
     file: "kv/DryRun.ts",
-    find: " || store.isFull",
+    find: "store.isFull || ",
     replace: "",
     test: example("is given up if the store is full")
   },
@@ -280,5 +280,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "2 * bytes <= LIMIT_BYTES",
     replace: "bytes <= LIMIT_BYTES",
     test: example("keeps a script in use for at least half as many new bytes as an entry does")
+  },
+  {
+    id: "DR31",
+    title: "A dry run passes a lower maxmemory that is not in the log yet",
+    source: "the first version of dry runs",
+    file: "kv/DryRun.ts",
+    find: " || Eviction.isOverLimit(store)",
+    replace: "",
+    test: example("is given up if the store exceeds a new maxmemory")
   }
 ]

@@ -72,6 +72,9 @@ interface Excess {
 const allowedBytes = ({ memory, shares }: Store): number =>
   Math.min(memory.limitBytes || Infinity, shares.keysBytes)
 
+/** Whether the keys exceed this node's own limit, which the log may not reflect yet. */
+export const isOverLimit = (store: Store): boolean => store.usedBytes > allowedBytes(store)
+
 /** The size above which this node wants no writes, even if it can evict keys. */
 export const ceilingOf = ({ shares }: Pick<Store, "shares">): number =>
   Math.floor(OVERFULL * shares.keysBytes)

@@ -128,6 +128,12 @@ describe("a dry run", () => {
     assert.deepStrictEqual(replica.both("lpop l"), NEITHER)
   })
 
+  it("is given up if the store exceeds a new maxmemory that is not in the log yet", () => {
+    const replica = new Replica("set k v")
+    replica.store.memory = { ...replica.store.memory, limitBytes: 1 }
+    assert.deepStrictEqual(replica.both("lpop l"), NEITHER)
+  })
+
   it("is given up if the store has not reached the feature level of the next entry", () => {
     const replica = new Replica()
     replica.featureLevel = NEWEST - 1
