@@ -4,6 +4,7 @@ import { vi } from "vitest"
 import * as Command from "../../../src/contract/Command.js"
 import * as Machine from "../../../src/kv/Machine.js"
 import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
+import { FakeNode } from "../FakeNode.js"
 import { serve } from "../FakeServer.js"
 import type { RawClient } from "../RawClient.js"
 import { request } from "../RawClient.js"
@@ -22,6 +23,9 @@ const ask = (client: RawClient, ...words: ReadonlyArray<string>) =>
     return received.slice(length)
   })
 
+const idOf = (client: RawClient) =>
+  Effect.map(ask(client, "CLIENT", "ID"), (reply) => Number(reply.slice(1)))
+
 /** Two clients, named "one" and "other". */
 const two = Effect.gen(function*() {
   const { connect } = yield* serve()
@@ -37,10 +41,11 @@ describe("CLIENT", () => {
   it.scopedLive("LIST lists all connections, or those with the given ids", () =>
     Effect.gen(function*() {
       const [one, other] = yield* two
+      const id = yield* idOf(one)
       const lines = (yield* ask(one, "CLIENT", "LIST")).split(/\r?\n/).slice(1, 3)
       expect(lines[0]).toMatch(
         new RegExp(
-          `^id=1 addr=${
+          `^id=${id} addr=${
             addressOf(one)
           } laddr=\\S+ fd=-?\\d+ name=one age=\\d+ idle=\\d+ flags=N db=0 ` +
             "sub=0 psub=0 ssub=0 multi=-1 qbuf=26 qbuf-free=\\d+ argv-mem=10 multi-mem=0 " +
@@ -48,8 +53,20 @@ describe("CLIENT", () => {
             "cmd=client\\|list user=default redir=-1 resp=2 lib-name= lib-ver=$"
         )
       )
-      expect(lines[1]).toMatch(/^id=2 .* name=other .* cmd=client\|setname /)
-      expect(yield* ask(other, "CLIENT", "LIST", "ID", "2", "9")).toMatch(/\nid=2 [^\n]*\n\r\n$/)
+      expect(lines[1]).toMatch(new RegExp(`^id=${id + 1} .* name=other .* cmd=client\\|setname `))
+      expect(yield* ask(other, "CLIENT", "LIST", "ID", String(id + 1), "9"))
+        .toMatch(new RegExp(`^\\$\\d+\r\nid=${id + 1} .*\n\r\n$`))
+    }))
+
+  it.scopedLive("knows no id of another node's client, which a proxy may bring along", () =>
+    Effect.gen(function*() {
+      const [elsewhere] = yield* two
+      const id = String(yield* idOf(elsewhere))
+      const { connect } = yield* serve({}, Object.assign(new FakeNode(), { id: "n2" }))
+      const [stranger, client] = [yield* connect, yield* connect]
+      expect(yield* ask(client, "CLIENT", "TRACKING", "ON", "REDIRECT", id)).toMatch(/not exist/)
+      expect(yield* ask(client, "CLIENT", "KILL", "ID", id)).toBe(":0\r\n")
+      expect(yield* idOf(stranger)).toBeLessThan(2 ** 52)
     }))
 
   it.scopedLive("KILL closes the connection with the given address", () =>
@@ -86,8 +103,9 @@ describe("CLIENT", () => {
   it.scopedLive("KILL with SKIPME no replies before it closes its own connection", () =>
     Effect.gen(function*() {
       const [one] = yield* two
-      expect(yield* ask(one, "CLIENT", "KILL", "ID", "1", "SKIPME", "no")).toBe(":1\r\n")
-      expect(yield* ended(one)).toBe("+OK\r\n:1\r\n")
+      const id = String(yield* idOf(one))
+      expect(yield* ask(one, "CLIENT", "KILL", "ID", id, "SKIPME", "no")).toBe(":1\r\n")
+      expect(yield* ended(one)).toBe(`+OK\r\n:${id}\r\n:1\r\n`)
     }))
 })
 
@@ -120,6 +138,6 @@ describe("CONFIG RESETSTAT", () => {
       const one = yield* connect
       yield* ask(one, "CONFIG", "RESETSTAT")
       expect(yield* ask(one, "INFO", "stats")).toContain("total_commands_processed:1\r\n")
-      expect(yield* ask(yield* connect, "CLIENT", "ID")).toBe(":2\r\n")
+      expect(yield* idOf(yield* connect)).toBe((yield* idOf(one)) + 1)
     }))
 })

@@ -142,7 +142,7 @@ describe("a subscriber", () => {
       const { publisher, subscriber } = yield* pair
       yield* say(subscriber, "SUBSCRIBE a b; PSUBSCRIBE c*; SSUBSCRIBE d")
       const listed = yield* say(publisher, "CLIENT LIST TYPE pubsub")
-      expect(listed).toMatch(/^\$\d+\r\nid=1 .* flags=P db=0 sub=2 psub=1 ssub=1 .*\n\r\n$/)
+      expect(listed).toMatch(/^\$\d+\r\nid=\d+ .* flags=P db=0 sub=2 psub=1 ssub=1 .*\n\r\n$/)
       expect(yield* say(publisher, "CLIENT LIST TYPE normal")).toMatch(/ flags=N db=0 sub=0 /)
       expect(yield* say(publisher, "INFO stats")).toContain(
         "pubsub_channels:2\r\npubsub_patterns:1\r\npubsubshard_channels:1\r\n"
