@@ -92,7 +92,7 @@ export const ofProcess = {
     ...Flag.address("HOST:PORT"),
     section: "tuning",
     otherwise: "off",
-    help: "serve /livez, /readyz, /metrics and a status page here, without a password"
+    help: "serve /livez, /readyz, /leaderz, /metrics and a status page here, without a password"
   },
   logLevel: { ...Flag.logLevel, section: "tuning", default: LogLevel.Info },
   logFormat: {

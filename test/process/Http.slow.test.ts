@@ -27,6 +27,21 @@ describe("a node with --http", () => {
     assert.deepStrictEqual(await get(first, "/livez"), [200, "ok\n"])
   })
 
+  it("passes /leaderz only while it leads and is ready", async () => {
+    const cluster = await Cluster.start({ flags: [...ANY_PORT, "--election-timeout", "5s"] })
+    const first = await cluster.leader()
+    const [next, third] = cluster.others(first) as [Node, Node]
+    const NOT_LEADER = [503, "this node is not the leader\n"] as const
+    await Promise.all([answers(first, "/leaderz", "ok\n"), answers(next, "/readyz", "ok\n")])
+    assert.deepStrictEqual(await get(next, "/leaderz"), NOT_LEADER)
+    await first.ask((client) => client.send("RAFT", "TRANSFER", next.id))
+    assert.deepStrictEqual(await answers(next, "/leaderz", "ok\n"), [200, "ok\n"])
+    assert.deepStrictEqual(await get(first, "/leaderz"), NOT_LEADER)
+    // It remains the leader for an election timeout, but cannot confirm a read.
+    for (const { program } of [first, third]) program.pause()
+    assert.strictEqual((await get(next, "/leaderz"))[0], 503)
+  })
+
   it("waits for a voter that only the leader reaches, unless that voter is dead", async () => {
     const ports = await freePorts(6)
     const peers = [0, 1, 2].map((at) => `n${at}=n${at}.test:${ports[at]}`).join()

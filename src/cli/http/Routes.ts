@@ -25,8 +25,17 @@ const ok = Response.text("ok\n")
 
 const unavailable = (reason: string) => Response.text(`${reason}\n`, { status: 503 })
 
+const notLeader = unavailable("this node is not the leader")
+
 const readiness = ({ obstacle }: Running) =>
   Effect.map(obstacle, Option.match({ onNone: () => ok, onSome: unavailable }))
+
+/** Leadership can end while the check of readiness waits for its read. */
+const leadership = (running: Running) => {
+  const ifLeader = (answer: Effect.Effect<Response.HttpServerResponse>) =>
+    Effect.suspend(() => running.node.status().role === "Leader" ? answer : notLeader)
+  return ifLeader(Effect.flatMap(readiness(running), ifLeader))
+}
 
 const metrics = ({ monitor }: Running) =>
   Response.text(monitor.metrics(), { contentType: "text/plain; version=0.0.4; charset=utf-8" })
@@ -37,7 +46,9 @@ const page = ({ history, monitor, node }: Running) =>
     headers: { "content-security-policy": PageAssets.POLICY, "cache-control": "no-store" }
   })
 
-const notFound = Response.text("not found: GET /, /livez, /readyz or /metrics\n", { status: 404 })
+const notFound = Response.text("not found: GET /, /livez, /readyz, /leaderz or /metrics\n", {
+  status: 404
+})
 
 /** `current` returns nothing while the node starts. */
 export const make = (current: () => Running | undefined) => {
@@ -49,6 +60,7 @@ export const make = (current: () => Running | undefined) => {
   return HttpRouter.empty.pipe(
     HttpRouter.get("/livez", ok),
     HttpRouter.get("/readyz", onceRunning(readiness)),
+    HttpRouter.get("/leaderz", onceRunning(leadership)),
     HttpRouter.get("/metrics", onceRunning(metrics)),
     HttpRouter.get("/", onceRunning(page)),
     Effect.catchTag("RouteNotFound", () => notFound),
