@@ -12,6 +12,7 @@ import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as Target from "../Target.js"
+import * as ClusterMode from "./ClusterMode.js"
 import * as Destination from "./Destination.js"
 import * as FileImport from "./FileImport.js"
 import * as ImportReport from "./ImportReport.js"
@@ -68,12 +69,9 @@ const fromFile = (path: string, target: Destination.Addresses, options: Options)
         message: `--follow needs a server, and ${file.name} is a file. Leave --follow out`
       })
     }
-    const account = yield* beforeWrites(
-      Effect.flatMap(
-        Destination.holdersOf(target),
-        (clusters) => ImportReport.open(clusters, target.ring !== undefined)
-      )
-    )
+    const clusters = yield* beforeWrites(Destination.holdersOf(target))
+    const account = yield* beforeWrites(ImportReport.open(clusters, target.ring !== undefined))
+    if (target.ring === undefined) yield* beforeWrites(ClusterMode.advise(account, clusters[0]!))
     const destination = yield* beforeWrites(Destination.open(target, account))
     yield* amidWrites(FileImport.run(file, destination))
     yield* Fiber.join(yield* shielded(account.close(file.name)))
@@ -129,6 +127,7 @@ const open = (from: RedisUrl.RedisUrl, target: Destination.Addresses, options: O
     const account = yield* ImportReport.open(clusters, target.ring !== undefined)
     const masters = yield* Masters.find(source, address)
     const isRaftcache = yield* requireOtherCluster(source, clusters, target)
+    if (target.ring === undefined) yield* ClusterMode.advise(account, clusters[0]!, source)
     const all: Shard.Import = {
       ...account,
       target,
