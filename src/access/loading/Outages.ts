@@ -21,7 +21,7 @@ export const DOWN: Failure = {
   _tag: "Refused",
   reason: "NoLeader",
   message: "the cluster has no leader, or does not answer. Check that a quorum (a majority of " +
-    "the nodes) runs and is reachable"
+    "the nodes) runs and is reachable, and that its disks are not slow"
 }
 
 export const LATE: Failure = {

@@ -281,7 +281,10 @@ const subcommands: ReadonlyArray<RedisCommand> = [
     2,
     "5.0.0",
     (_words, out, client) => out.integer(client.id),
-    "Returns the id of the connection."
+    "Returns the id of the connection.",
+    {
+      differs: "Ids do not begin at 1, and differ between the nodes. Each node knows only its own."
+    }
   ),
   local(
     "client|info",

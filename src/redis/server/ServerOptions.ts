@@ -57,7 +57,8 @@ export interface Options {
   readonly protectedMode?: boolean
   /**
    * Whether cluster commands describe the members as a Redis Cluster of one shard. If false, these
-   * commands are refused, as by a Redis without cluster support. Default true.
+   * commands are refused, as by a Redis without cluster support. Redis Cluster clients then fail,
+   * and a program that has already stored data may no longer find it. Default true.
    */
   readonly clusterMode?: boolean
   /**
@@ -134,7 +135,8 @@ export const table: Table<Checked> = {
     ifWrong: "default",
     flag: {
       section: "clients",
-      help: "no: refuse cluster commands, for clients such as StackExchange.Redis"
+      help: "no: refuse cluster commands, for clients such as StackExchange.Redis. Cluster " +
+        "clients then fail, and a program may no longer find the data that it has stored"
     }
   },
   groupName: {
