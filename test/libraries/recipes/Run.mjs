@@ -15,6 +15,9 @@ export const LIMIT_MILLIS = 600_000
  *   `hasAllLanguages`.
  * - `pauseMillis` is the time between two writes.
  * - `isBounded` applies the manual's `within`.
+ * - `proxy` is a configuration file of HAProxy. The clients then get only its URL, and use no
+ *   recipe. The run also rejects if the proxy closes the connections to a node that runs.
+ * - `isAtFollower` moves the leadership away from the clients' node before the fault.
  */
 export const run = async (scenario) => {
   const words = [

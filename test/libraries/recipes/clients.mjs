@@ -52,9 +52,13 @@ const selectFailingNode = async (redis) => {
   for (let draw = 0; draw < DRAWS && !isSelected(); draw++) redis.subscriber.selectSubscriber()
 }
 
-const ioredisSubscriber = async (name, redis) => {
+const listen = (name, redis) => {
   report(name, "receiver")
-  redis.on("error", emitted(name)).on("message", (_, time) => received(name)(time))
+  return redis.on("error", emitted(name)).on("message", (_, time) => received(name)(time))
+}
+
+const ioredisSubscriber = async (name, redis) => {
+  listen(name, redis)
   if (redis.isCluster) await selectFailingNode(redis)
   await redis.subscribe("news")
   if (!redis.isCluster) Manual.ping(redis)
@@ -70,9 +74,23 @@ const bullEvents = (options) => {
   setInterval(() => queue.add({ time: Date.now() }).catch(emitted(name)), 2 * pauseMillis)
 }
 
+const bullMq = (library, connection, workerOptions) => {
+  const { Queue, Worker } = require("bullmq")
+  const [name, worker] = [`${library}, producer`, `${library}, worker`]
+  const queue = new Queue(name, { connection }).on("error", emitted(name))
+  // Without a `jobId`, a repeated write adds a second job.
+  void keepWriting(name, (serial) => queue.add(serial, {}))
+  report(worker, "receiver")
+  new Worker(worker, async ({ data }) => received(worker)(data), workerOptions)
+    .on("error", emitted(worker))
+}
+
+const ioredisVersions = () => [[5, require("ioredis")], [6, requireAtRoot("ioredis-6")]]
+const nodeRedisVersions = () => [[5, requireAtRoot("redis")], [6, require("redis")]]
+
 const LIBRARIES = {
   async ioredis() {
-    for (const [version, { Redis }] of [[5, require("ioredis")], [6, requireAtRoot("ioredis-6")]]) {
+    for (const [version, { Redis }] of ioredisVersions()) {
       for (const [mode, open] of Object.entries(Manual.ioredis(Redis))) {
         const name = `ioredis ${version}, ${mode}`
         const addresses = mode === "Service" ? [service] : nodes
@@ -86,7 +104,7 @@ const LIBRARIES = {
   },
 
   async "node-redis"() {
-    for (const [version, library] of [[5, requireAtRoot("redis")], [6, require("redis")]]) {
+    for (const [version, library] of nodeRedisVersions()) {
       // The client listens to its first sentinel, which is either the failing node or another one.
       for (const [order, sentinels] of [["", nodes], [" (reversed)", nodes.toReversed()]]) {
         const name = `node-redis ${version}${order}, Sentinel`
@@ -105,26 +123,32 @@ const LIBRARIES = {
   },
 
   BullMQ() {
-    const { Queue, Worker } = require("bullmq")
     const options = Manual.bullMq(require("ioredis").Redis, nodes)
     const { Redis } = requireAtRoot("ioredis-6")
     const client = new Redis({ ...options, maxRetriesPerRequest: null })
     for (const [version, connection] of [[5, options], [6, client]]) {
-      const [name, worker] = ["producer", "worker"].map((role) =>
-        `BullMQ (ioredis ${version}), ${role}`
-      )
-      const queue = new Queue(name, { connection }).on("error", emitted(name))
-      // Without a `jobId`, a repeated write adds a second job.
-      void keepWriting(name, (serial) => queue.add(serial, {}))
-      report(worker, "receiver")
-      new Worker(
-        worker,
-        async ({ data }) => received(worker)(data),
-        Manual.workerOptions(connection)
-      )
-        .on("error", emitted(worker))
+      bullMq(`BullMQ (ioredis ${version})`, connection, Manual.workerOptions(connection))
     }
     bullEvents(Manual.bull(require("ioredis").Redis, options))
+  },
+
+  /** All three libraries as in an application that takes only a URL. */
+  async URL() {
+    const url = process.env.PROXY_URL
+    for (const [version, { Redis }] of ioredisVersions()) {
+      const [name, subscriber] = [`ioredis ${version}`, `ioredis ${version}, subscriber`]
+      ioredisWriter(name, new Redis(url))
+      await listen(subscriber, new Redis(url)).subscribe("news")
+    }
+    for (const [version, { createClient }] of nodeRedisVersions()) {
+      const [name, subscriber] = [`node-redis ${version}`, `node-redis ${version}, subscriber`]
+      const open = (name) => createClient({ url }).on("error", emitted(name)).connect()
+      const writer = await open(name)
+      void keepWriting(name, (serial) => writer.rPush(name, serial))
+      report(subscriber, "receiver")
+      await (await open(subscriber)).subscribe("news", received(subscriber))
+    }
+    bullMq("BullMQ", { url }, { connection: { url } })
   }
 }
 

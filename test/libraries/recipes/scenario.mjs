@@ -7,6 +7,7 @@ import { Redis } from "ioredis"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { importSources } from "../../bench/Sources.mjs"
+import { startProxy } from "./Haproxy.mjs"
 import * as Languages from "./Languages.mjs"
 import * as Manual from "./Manual.mjs"
 import { HTTP_PORT, startService } from "./Service.mjs"
@@ -31,7 +32,7 @@ const TRANSFERS = 4
 const BEYOND_BOUND_MIB = 64
 
 const { fault, flags = [], millis, password, programs, ...options } = JSON.parse(process.argv[2])
-const { hasAllLanguages, pauseMillis = PAUSE_MILLIS } = options
+const { hasAllLanguages, isAtFollower, pauseMillis = PAUSE_MILLIS } = options
 
 Namespaces.prepare()
 const network = new Namespaces(3)
@@ -56,6 +57,7 @@ const victim = fault === "follower partition" ? cluster.others(leader)[0] : lead
 const others = cluster.others(victim)
 const nodes = [victim, ...others].map(({ address }) => address)
 const service = await startService(nodes)
+const proxy = options.proxy && await startProxy(Program, options.proxy, cluster.nodes)
 
 /** The events of each client, by its name. */
 const events = {}
@@ -67,13 +69,16 @@ const errors = (line) => {
 }
 const setup = JSON.stringify({ nodes, service: service.address, pauseMillis, ...options })
 Languages.writeModules("/run/python", nodes)
-const environment = password ? { REDIS_PASSWORD: password } : {}
+const environment = {
+  ...password && { REDIS_PASSWORD: password },
+  ...proxy && { PROXY_URL: `redis://${password ? `:${password}@` : ""}${proxy.address}` }
+}
 const start = ([command, ...words]) =>
   new Program(words, { command, environment, errors, workingFolder: "/run/python" })
 const python = (program, ...words) => start([join(programs.python, program), ...words])
 const addresses = nodes.map(({ host, port }) => `${host}:${port}`)
 const processes = [
-  ...["ioredis", "node-redis", "BullMQ"].map((library) =>
+  ...(proxy ? ["URL"] : ["ioredis", "node-redis", "BullMQ"]).map((library) =>
     start([process.execPath, join(import.meta.dirname, "clients.mjs"), setup, library])
   ),
   python("python", "clients.py", setup),
@@ -84,7 +89,7 @@ for (const { ended } of processes) void ended.then(() => process.exit(1))
 await Promise.all(processes.map((each) => each.said(/started/)))
 const names = Object.keys(events).sort()
 
-if (hasAllLanguages) {
+if (hasAllLanguages && !proxy) {
   void python("celery", "--app", "tasks", "worker", "--pool", "solo").ended.then(() =>
     process.exit(1)
   )
@@ -168,6 +173,7 @@ const FAULTS = {
   kill: () => victim.end("SIGKILL"),
   shutdown: () => victim.end("SIGTERM"),
   "power loss": () => powerOff(victim),
+  "power loss after a reload": () => proxy.reload().then(() => powerOff(victim)),
   freeze: () => victim.program.pause(),
   partition: () => links("cut", victim),
   "follower partition": () => links("cut", victim),
@@ -184,6 +190,13 @@ const FAULTS = {
     }
     await victim.program.said(/closing the Redis connections/)
   },
+  async "paused disk"() {
+    await FAULTS["hung disk"]()
+    await setTimeout(millis)
+    void victim.program.signal("SIGUSR2")
+  },
+  /** For clients at a follower. */
+  election: () => others[1].end("SIGKILL"),
   async transfers() {
     for (let left = TRANSFERS; left > 0; left--) {
       await (await cluster.agreed()).ask((client) => client.send("RAFT", "TRANSFER"))
@@ -194,6 +207,13 @@ const FAULTS = {
     links("cut", victim)
     await setTimeout(millis)
     links("mend", victim)
+    await cluster.agreed()
+  },
+  async "isolation of all nodes"() {
+    const ring = (change) => [1, 2, 3].forEach((number) => network[change](number, number % 3 + 1))
+    ring("cut")
+    await setTimeout(TIMEOUTS_MILLIS)
+    ring("mend")
     await cluster.agreed()
   },
   async "rolling restart"() {
@@ -224,9 +244,10 @@ const FAULTS = {
 
 await allWork()
 // The start of the clients can cause an election on a busy machine.
+const leaderInFault = isAtFollower ? others[1] : leader
 await eventually(async () =>
-  await cluster.agreed() === leader ||
-  void await redis.call("RAFT", "TRANSFER", leader.id).catch(ignore)
+  await cluster.agreed() === leaderInFault ||
+  void await redis.call("RAFT", "TRANSFER", leaderInFault.id).catch(ignore)
 )
 service.spread()
 const beganAt = Date.now()
@@ -235,6 +256,7 @@ const injectedAt = Date.now()
 await allWork()
 await allSettle()
 await allWork()
+proxy?.assertKeptRunningNodes()
 
 /** The serial numbers of a writer. */
 const storedBy = async (name) => {

@@ -8,6 +8,8 @@ import (
 	"os"
 	"strconv"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 type event map[string]any
@@ -19,20 +21,25 @@ func report(name, kind string, details event) {
 	fmt.Fprintf(os.Stderr, "{\"name\":%q,%s\n", name, line[1:])
 }
 
-// The arguments are the pause between two writes in milliseconds, and the nodes.
+// The arguments are the pause between two writes in milliseconds, and the nodes. With PROXY_URL,
+// the clients have that URL and the default options instead.
 func main() {
-	const writer, subscriber = "go-redis, Sentinel", "go-redis, Sentinel, subscriber"
 	pauseMillis, _ := strconv.Atoi(os.Args[1])
 	nodes, password, ctx := os.Args[2:], os.Getenv("REDIS_PASSWORD"), context.Background()
+	writer, open := "go-redis, Sentinel", func() *redis.Client { return connect(nodes, password) }
+	if options, err := redis.ParseURL(os.Getenv("PROXY_URL")); err == nil {
+		writer, open = "go-redis", func() *redis.Client { own := *options; return redis.NewClient(&own) }
+	}
+	subscriber := writer + ", subscriber"
 	report(writer, "writer", event{})
 	report(subscriber, "receiver", event{})
 	fmt.Println("started")
 	go func() {
-		for message := range connect(nodes, password).Subscribe(ctx, "news").Channel() {
+		for message := range open().Subscribe(ctx, "news").Channel() {
 			report(subscriber, "ok", event{"began": json.Number(message.Payload)})
 		}
 	}()
-	client := connect(nodes, password)
+	client := open()
 	for serial := 0; ; serial++ {
 		go func() {
 			began := time.Now().UnixMilli()

@@ -1,3 +1,4 @@
+import io.lettuce.core.RedisClient;
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
 import java.util.*;
 import java.util.concurrent.*;
@@ -37,12 +38,7 @@ public class Clients {
     return (time) -> report(name, "ok", ",\"began\":" + time);
   }
 
-  /** The arguments are the pause between two writes in milliseconds, and the nodes. */
-  public static void main(String[] words) {
-    var pauseMillis = Integer.parseInt(words[0]);
-    var nodes = List.of(words).subList(1, words.length);
-    var password = System.getenv("REDIS_PASSWORD");
-
+  static void jedis(List<String> nodes, String password, int pauseMillis) {
     var sentinels = new LinkedHashSet<>(nodes.stream().map(HostAndPort::from).toList());
     var jedis = JedisRecipe.connect(sentinels, password);
     keepWriting("Jedis, Sentinel", pauseMillis, (serial) -> jedis.rpush("Jedis, Sentinel", serial));
@@ -51,16 +47,34 @@ public class Clients {
       JedisRecipe.listen(JedisRecipe.connect(sentinels, password), "news", heard);
       return null;
     });
+  }
 
-    var lettuce = LettuceRecipe.connect(nodes, password);
+  static void lettuce(String name, RedisClient lettuce, int pauseMillis) {
     var commands = lettuce.connect().sync();
-    keepWriting("Lettuce, Sentinel", pauseMillis, (serial) -> commands.rpush("Lettuce, Sentinel", serial));
-    var received = receiver("Lettuce, Sentinel, subscriber");
+    keepWriting(name, pauseMillis, (serial) -> commands.rpush(name, serial));
+    var received = receiver(name + ", subscriber");
     var subscriber = lettuce.connectPubSub();
     subscriber.addListener(new RedisPubSubAdapter<>() {
       public void message(String channel, String time) { received.accept(time); }
     });
     subscriber.sync().subscribe("news");
+  }
+
+  /**
+   * The arguments are the pause between two writes in milliseconds, and the nodes. With PROXY_URL,
+   * only Lettuce runs, with that URL and the default options.
+   */
+  public static void main(String[] words) {
+    var pauseMillis = Integer.parseInt(words[0]);
+    var nodes = List.of(words).subList(1, words.length);
+    var password = System.getenv("REDIS_PASSWORD");
+    var url = System.getenv("PROXY_URL");
+    if (url == null) {
+      jedis(nodes, password, pauseMillis);
+      lettuce("Lettuce, Sentinel", LettuceRecipe.connect(nodes, password), pauseMillis);
+    } else {
+      lettuce("Lettuce", RedisClient.create(url), pauseMillis);
+    }
     System.out.println("started");
   }
 }

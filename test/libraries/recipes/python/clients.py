@@ -4,12 +4,14 @@ The modules of the recipes are from the manual. The workers run in processes of 
 """
 import itertools
 import json
+import os
 import sys
 import threading
 import time
 
 import client
 from events import report
+from redis import Redis
 
 setup = json.loads(sys.argv[1])
 JOB_SECONDS = 1
@@ -48,15 +50,18 @@ def feed(name, add):
     repeat(JOB_SECONDS, once)
 
 
-keep_writing("redis-py, Sentinel", client.master.rpush)
-# The recipe names the first node, which here is the Service.
-single = client.single.connection_pool.connection_kwargs
-single.update(setup["service"])
-keep_writing("redis-py, Service", client.single.rpush)
+url = os.environ.get("PROXY_URL")
+if url:
+    keep_writing("redis-py", Redis.from_url(url).rpush)
+else:
+    keep_writing("redis-py, Sentinel", client.master.rpush)
+    # The recipe names the first node, which here is the Service.
+    single = client.single.connection_pool.connection_kwargs
+    single.update(setup["service"])
+    keep_writing("redis-py, Service", client.single.rpush)
 
-if setup.get("hasAllLanguages"):
+if setup.get("hasAllLanguages") and not url:
     from celery import Celery
-    from redis import Redis
     from rq import Queue
     from settings import nodes, password
     from tasks import app
