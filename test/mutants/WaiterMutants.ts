@@ -132,5 +132,41 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "access/waiters/Waiters.test.ts",
       name: "share one check for a leader, and end if it is refused"
     }
+  },
+  {
+    id: "W45",
+    title: "A node that stops keeps handing out items",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "    if (!this.#mayPop) return\n",
+    replace: "",
+    test: {
+      file: "redis/server/Blocking.medium.test.ts",
+      name: "lets a worker record its item if the pop has just ended"
+    }
+  },
+  {
+    id: "W46",
+    title: "A node that stops does not wait for a worker that has just got an item",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "      this.#lastPopEndMillis = nowMillis()\n",
+    replace: "",
+    test: {
+      file: "redis/server/Blocking.medium.test.ts",
+      name: "lets a worker record its item if the pop has just ended"
+    }
+  },
+  {
+    id: "W47",
+    title: "A node that stops does not wait for a pop in flight",
+    source: "analysis",
+    file: "access/waiters/Waiters.ts",
+    find: "pop && busySinceMillis !== undefined",
+    replace: "false",
+    test: {
+      file: "redis/server/Blocking.medium.test.ts",
+      name: "lets a worker record its item if the pop is in flight"
+    }
   }
 ]

@@ -135,6 +135,8 @@ export class Waiters {
   #isScheduled = false
   #isChecking = false
   #isClosed = false
+  #mayPop = true
+  #lastPopEndMillis = -Infinity
 
   /** Observes the store only while anyone waits. */
   readonly #observer: Observer = {
@@ -191,6 +193,16 @@ export class Waiters {
       if (waiter.busySinceMillis === undefined) this.#checkTypes(waiter)
     }
     return () => this.#end(waiter, NOTHING)
+  }
+
+  /**
+   * Proposes no more pops, so their waiters wait until `close`. Returns whether a pop is in flight,
+   * or has ended in the last `recentMillis`.
+   */
+  stopPops(recentMillis: number): boolean {
+    this.#mayPop = false
+    return this.#parts.nowMillis() - this.#lastPopEndMillis < recentMillis ||
+      [...this.#all].some(({ busySinceMillis, pop }) => pop && busySinceMillis !== undefined)
   }
 
   /** Ends all waits, and refuses new ones. */
@@ -274,9 +286,11 @@ export class Waiters {
     if (waiter.pop === undefined) {
       return this.#finish(waiter, { _tag: "Ready", words: words ?? waiter.words })
     }
+    if (!this.#mayPop) return
     waiter.busySinceMillis = nowMillis()
     const pop = words && Command.inDatabase(Command.encodeCall(words), waiter.database)
     const popped = (given: WriteOutcome): void => {
+      this.#lastPopEndMillis = nowMillis()
       const outcome = this.#endOf(waiter, given)
       if (outcome !== undefined) return this.#finish(waiter, outcome)
       this.#examineAgain(waiter)

@@ -5,6 +5,7 @@ import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as Levels from "../../../src/contract/Levels.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
+import * as Serving from "../../../src/redis/server/Serving.js"
 import type { FakeNode } from "../FakeNode.js"
 import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
@@ -289,5 +290,58 @@ describe("a waiting client", () => {
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
       expect(yield* ended(client)).toBe("")
       yield* Fiber.join(closing)
+    }))
+})
+
+describe("a node that stops", () => {
+  const stopping = Effect.gen(function*() {
+    const scope = yield* Scope.make()
+    const served = yield* Scope.extend(setUp, scope)
+    const [worker, other] = [
+      yield* RawClient.scoped(served.where),
+      yield* RawClient.scoped(served.where)
+    ]
+    worker.send(requests("BLPOP k 0"))
+    yield* served.untilBlocked(1)
+    const stop = Effect.tap(Effect.fork(Scope.close(scope, Exit.void)), TestClock.adjust(1))
+    return { ...served, other, stop, worker }
+  })
+
+  const ITEM = "*2\r\n$1\r\nk\r\n$1\r\na\r\n"
+
+  it.scoped.each(["is in flight", "has just ended"])(
+    "lets a worker record its item if the pop %s, and pops no further item",
+    (moment) =>
+      Effect.gen(function*() {
+        const { node, other, stop, untilBlocked, worker } = yield* stopping
+        node.held = true
+        node.apply(call("rpush k a b"))
+        const pop = yield* firstWrite(node)
+        node.held = false
+        if (moment === "has just ended") pop.answer()
+        const closing = yield* stop
+        if (moment === "is in flight") pop.answer()
+        yield* receives(worker, ITEM)
+        other.send(requests("HSET unacked a 1"))
+        yield* receives(other, ":1\r\n")
+        worker.send(requests("BLPOP k 0"))
+        yield* untilBlocked(1)
+        yield* TestClock.adjust(Serving.WORKERS_MILLIS + RedisServer.LINGER_MILLIS)
+        expect(yield* ended(worker)).toBe(ITEM)
+        other.socket.destroy()
+        worker.socket.destroy()
+        yield* Fiber.join(closing)
+      })
+  )
+
+  it.scoped("does not wait for a worker whose last pop is older", () =>
+    Effect.gen(function*() {
+      const { node, stop, worker } = yield* stopping
+      node.apply(call("rpush k a"))
+      yield* receives(worker, ITEM)
+      yield* TestClock.adjust(Serving.WORKERS_MILLIS)
+      yield* stop
+      yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
+      expect(yield* ended(worker)).toBe(ITEM)
     }))
 })
