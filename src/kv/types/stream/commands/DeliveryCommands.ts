@@ -199,9 +199,9 @@ export const SEEN_GRAIN_MILLIS = 5_000
 const AFTER_ALL = StreamId.format(StreamId.MAX - 1n)
 
 /**
- * For an XREADGROUP that may find nothing: a request that only records its consumer as seen, as Redis
- * does since 7.2. A read of pending entries does so at every feature level. Undefined if no record
- * is due.
+ * For an XREADGROUP that may find nothing: a request that only records its consumer as seen, as
+ * Redis does since 7.2. A read of pending entries does so at every feature level. Undefined if no
+ * record is due.
  */
 export const sighting = (
   words: Command.Words,
