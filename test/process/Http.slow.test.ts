@@ -2,6 +2,7 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { once } from "node:events"
 import * as Net from "node:net"
+import { CONNECTIONS_LIMIT } from "../../src/cli/http/HttpPort.js"
 import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { answers, ANY_PORT, get, urlOf } from "./Http.js"
@@ -107,6 +108,16 @@ describe("a node with --http", () => {
     const { program } = node
     assert.strictEqual((await node.end("SIGTERM")).code, 0)
     assert.notMatch(program.output, /level=(WARN|ERROR)/)
+  })
+
+  it("answers a probe while idle connections fill its port, and closes the oldest", async () => {
+    const node = (await Cluster.start({ flags: ANY_PORT, size: 1 })).nodes[0]!
+    const idle: Array<Net.Socket> = []
+    while (idle.length < CONNECTIONS_LIMIT) idle.push(await connect(node))
+    const closed = once(idle[0]!, "close")
+    assert.deepStrictEqual(await get(node, "/livez"), [200, "ok\n"])
+    await closed
+    assert.strictEqual(idle.filter((socket) => socket.closed).length, 1)
   })
 
   it("does not start if the port is taken", async () => {

@@ -7,6 +7,7 @@ import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { Data, Effect } from "effect"
 import type { Scope } from "effect"
 import * as Http from "node:http"
+import type { Duplex } from "node:stream"
 import type { LocalStore } from "../../access/node/LocalStore.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import { codeOf } from "../../live/SystemError.js"
@@ -20,7 +21,7 @@ import { History, SAMPLE_MILLIS } from "./History.js"
 import * as Readiness from "./Readiness.js"
 import * as Routes from "./Routes.js"
 
-/** More are closed at once: this port must not take the descriptors that the log needs. */
+/** This port must not take the descriptors that the log needs. */
 export const CONNECTIONS_LIMIT = 64
 
 /** How long a connection may be silent, or take to send its request. */
@@ -57,6 +58,19 @@ const listen = (server: Http.Server, address: Endpoint) =>
     () => Effect.sync(() => server.close().closeAllConnections())
   )
 
+/**
+ * A connection beyond the limit closes the oldest one. If it were refused, as by `maxConnections`,
+ * idle connections would make `/livez` fail, and a proxy would disconnect the node's clients.
+ */
+const limitConnections = (server: Http.Server): void => {
+  const sockets = new Set<Duplex>()
+  server.on("connection", (socket) => {
+    sockets.add(socket.once("close", () => sockets.delete(socket)))
+    const [oldest = socket] = sockets
+    if (sockets.size > CONNECTIONS_LIMIT) sockets.delete(oldest.destroy())
+  })
+}
+
 /** Takes samples until the scope closes. */
 const record = (
   node: Node["Type"],
@@ -85,7 +99,7 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
     let running: Routes.Running | undefined
     const handler = yield* NodeHttpServer.makeHandler(Routes.make(() => running))
     const server = Http.createServer({ requestTimeout: PATIENCE_MILLIS }, handler)
-    server.maxConnections = CONNECTIONS_LIMIT
+    limitConnections(server)
     server.timeout = PATIENCE_MILLIS
     yield* Effect.mapError(TakenPort.refuse(address), (cause) => cannotListen(address, cause))
     const bound = yield* listen(server, address)
