@@ -1,0 +1,70 @@
+/** How deploy/haproxy.cfg finds nodes by name, with mocks of the name server and the HTTP port. */
+import { spawnSync } from "node:child_process"
+import { createSocket } from "node:dgram"
+import { once } from "node:events"
+import { readFileSync, writeFileSync } from "node:fs"
+import { createServer } from "node:http"
+import { join } from "node:path"
+import { afterEach, describe, expect, it, onTestFinished } from "vitest"
+import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.js"
+import { eventually } from "../process/Eventually.js"
+import { Program } from "../process/Program.js"
+import { SHIPPED } from "./recipes/Haproxy.mjs"
+
+/** Each of three nodes is asked for three routes. */
+const CHECKS_PER_ROUND = 9
+
+/** The reply to a query of DNS: the address 127.0.0.HOST, or without a host, an unknown name. */
+const replyTo = (query, host) => {
+  const end = query.indexOf(0, 12) + 5
+  const isAnswered = host !== undefined && query.readUInt16BE(end - 4) === 1
+  const header = [0x81, host ? 0x80 : 0x83, 0, 1, 0, Number(isAnswered), 0, 0, 0, 0]
+  const answer = isAnswered ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, 127, 0, 0, host] : []
+  return Buffer.from([...query.subarray(0, 2), ...header, ...query.subarray(12, end), ...answer])
+}
+
+const start = async (name, variables) => {
+  const mocks = { host: undefined, queries: 0, checks: { 1: 0, 2: 0 } }
+  const [httpPort, port] = await freePorts(2)
+  for (const host of [1, 2]) {
+    const server = createServer((_, response) => response.end(String(++mocks.checks[host])))
+    await once(server.listen(httpPort, `127.0.0.${host}`), "listening")
+    onTestFinished(() => void server.close())
+  }
+  const dns = createSocket("udp4", (query, from) => {
+    mocks.queries += 1
+    dns.send(replyTo(query, mocks.host), from.port, from.address)
+  })
+  await once(dns.bind(0, "127.0.0.1"), "listening")
+  onTestFinished(() => void dns.close())
+  const file = join(temporaryFolder(), "haproxy.cfg")
+  const text = readFileSync(SHIPPED, "utf8").replaceAll("7180", httpPort)
+    .replace("parse-resolv-conf", `nameserver mock 127.0.0.1:${dns.address().port}`)
+  writeFileSync(file, text)
+  const environment = { N1: name, N2: name, N3: name, BIND: `127.0.0.1:${port}`, ...variables }
+  const proxy = new Program(["-f", file], { command: "haproxy", environment })
+  mocks.until = (holds) => eventually(async () => holds() || undefined, () => [proxy.output])
+  return mocks
+}
+
+const canRun = process.env.CI || spawnSync("haproxy", ["-v"]).status === 0
+
+describe.runIf(canRun)("HAProxy with names for the nodes", { timeout: 60_000 }, () => {
+  afterEach(cleanUp)
+
+  it("does not let the name server overrule /etc/hosts", async () => {
+    const mocks = await start("ipv4@localhost")
+    await mocks.until(() => mocks.checks[1] > CHECKS_PER_ROUND)
+    expect(mocks.queries).toBe(0)
+  })
+
+  it("follows a name that appears late and then moves, with FOLLOW_DNS", async () => {
+    const mocks = await start("node.test", { FOLLOW_DNS: "1" })
+    await mocks.until(() => mocks.queries > 0)
+    for (const host of [1, 2]) {
+      expect(mocks.checks[host]).toBe(0)
+      mocks.host = host
+      await mocks.until(() => mocks.checks[host] > CHECKS_PER_ROUND)
+    }
+  })
+})
