@@ -166,7 +166,7 @@ export const server: Table<GivenServerTls> = {
       name: "tls",
       otherwise: "required",
       section: "clients",
-      help: "optional: also serve clients without TLS"
+      help: "optional: also serve without TLS"
     }
   }
 }

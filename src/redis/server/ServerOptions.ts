@@ -135,8 +135,8 @@ export const table: Table<Checked> = {
     ifWrong: "default",
     flag: {
       section: "clients",
-      help: "no: refuse cluster commands, for clients such as StackExchange.Redis. Cluster " +
-        "clients then fail, and a program may no longer find the data that it has stored"
+      help: "no: refuse cluster commands, as for StackExchange.Redis. Cluster " +
+        "clients then fail, and a program may no longer find its data"
     }
   },
   groupName: {
