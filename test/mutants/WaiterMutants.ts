@@ -134,7 +134,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "W45",
+    id: "W50",
     title: "A node that stops keeps handing out items",
     source: "analysis",
     file: "access/waiters/Waiters.ts",
@@ -146,7 +146,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "W46",
+    id: "W51",
     title: "A node that stops does not wait for a worker that has just got an item",
     source: "analysis",
     file: "access/waiters/Waiters.ts",
@@ -158,7 +158,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "W47",
+    id: "W52",
     title: "A node that stops does not wait for a pop in flight",
     source: "analysis",
     file: "access/waiters/Waiters.ts",
