@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from "node:child_process"
+import { execFile, execFileSync } from "node:child_process"
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -10,8 +10,16 @@ const ONLY = ["--only", "^no fault . connect: script beside"]
 describe("npm run harm", { timeout: 600_000 }, () => {
   const root = join(import.meta.dirname, "../..")
   const cwd = mkdtempSync(join(tmpdir(), "raftcache-repository-"))
+  // Not synchronous: Vitest fails a worker that does not answer for a minute.
   const harm = (...words: Array<string>) =>
-    spawnSync(process.execPath, ["test/harm/harm.mjs", ...words], { cwd, encoding: "utf8" })
+    new Promise<{ status: number | null; stdout: string; stderr: string }>((resolve) => {
+      const child = execFile(
+        process.execPath,
+        ["test/harm/harm.mjs", ...words],
+        { cwd },
+        (_, stdout, stderr) => resolve({ status: child.exitCode, stdout, stderr })
+      )
+    })
 
   // The working tree is 0.10.0, whose `close` waits for the refresh of another process.
   beforeAll(() => {
@@ -25,26 +33,26 @@ describe("npm run harm", { timeout: 600_000 }, () => {
   })
   afterAll(() => rmSync(cwd, { recursive: true }))
 
-  it("prints the table of the working tree", () => {
-    const { status, stdout } = harm(...ONLY)
+  it("prints the table of the working tree", async () => {
+    const { status, stdout } = await harm(...ONLY)
     expect([status, stdout.split("\n").length]).toEqual([0, 4])
     expect(stdout).toMatch(/beside a server( \| 0){5} \| [1-4]/)
   })
 
-  it("finds no difference to its own commit", () => {
-    expect(harm("HEAD", ...ONLY))
+  it("finds no difference to its own commit", async () => {
+    expect(await harm("HEAD", ...ONLY))
       .toMatchObject({ status: 0, stdout: expect.stringMatching(/^Of 8 figures .* 0 are better/) })
   })
 
-  it("exits with 1 for a regression, unless its price is accepted", () => {
-    expect(harm("434ff92e", ...ONLY)).toMatchObject({
+  it("exits with 1 for a regression, unless its price is accepted", async () => {
+    expect(await harm("434ff92e", ...ONLY)).toMatchObject({
       status: 1,
       stdout: expect.stringContaining(`worse    ${ROW} | slowest call s: 0.0`)
     })
     const file = join(cwd, "test/harm/Prices.mjs")
     const price = `{ rows: /script/, figure: "slowest call s", upTo: 4, reason: "a test" },`
     writeFileSync(file, readFileSync(file, "utf8").replace("PRICES = [", `$&${price}`))
-    expect(harm("434ff92e", ...ONLY))
+    expect(await harm("434ff92e", ...ONLY))
       .toMatchObject({ status: 0, stdout: expect.stringMatching(/^accepted .* \(a test\)/) })
   })
 
@@ -52,8 +60,8 @@ describe("npm run harm", { timeout: 600_000 }, () => {
     [["--help"], "Usage"],
     [["no-such-commit", ...ONLY], "no-such-commit"],
     [["--only", "no such row"], "no row matches"]
-  ])("exits with 2 if it cannot compare: %j", (words, message) => {
-    expect(harm(...words))
+  ])("exits with 2 if it cannot compare: %j", async (words, message) => {
+    expect(await harm(...words))
       .toMatchObject({ status: 2, stdout: "", stderr: expect.stringContaining(message) })
   })
 })
