@@ -79,7 +79,10 @@ describe("CLIENT", () => {
   it.scopedLive("KILL closes the connections that match all filters, except its own", () =>
     Effect.gen(function*() {
       const [one, other] = yield* two
-      expect(yield* ask(one, "CLIENT", "KILL", "ID", "2", "ADDR", addressOf(one))).toBe(":0\r\n")
+      const otherId = String((yield* idOf(one)) + 1)
+      expect(yield* ask(one, "CLIENT", "KILL", "ID", otherId, "ADDR", addressOf(one))).toBe(
+        ":0\r\n"
+      )
       expect(yield* ask(one, "CLIENT", "KILL", "TYPE", "normal", "USER", "default")).toBe(":1\r\n")
       yield* ended(other)
       expect(yield* ask(one, "PING")).toBe("+PONG\r\n")

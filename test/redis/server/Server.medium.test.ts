@@ -45,9 +45,9 @@ describe("a client of the Redis server", () => {
         request("MGET", "a", "b")
       )
       const greeting = "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n" +
-        "$5\r\nproto\r\n:3\r\n$2\r\nid\r\n:1\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n" +
+        "$5\r\nproto\r\n:3\r\n$2\r\nid\r\n:ID\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n" +
         "$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n"
-      expect(replies).toBe(
+      expect(replies.replace(/(?<=id\r\n:)\d+/, "ID")).toBe(
         "+PONG\r\n+OK\r\n$1\r\n1\r\n$5\r\ntyped\r\n:2\r\n$-1\r\n" + greeting +
           "_\r\n*2\r\n$1\r\n2\r\n_\r\n"
       )
