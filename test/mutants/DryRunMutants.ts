@@ -288,6 +288,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "kv/DryRun.ts",
     find: " || Eviction.isOverLimit(store)",
     replace: "",
-    test: example("is given up if the store exceeds a new maxmemory")
+    test: example("is given up if the store exceeds a new maxmemory that is not in the log yet")
   }
 ]

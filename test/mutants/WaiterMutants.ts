@@ -142,7 +142,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "",
     test: {
       file: "redis/server/Blocking.medium.test.ts",
-      name: "lets a worker record its item if the pop has just ended"
+      name: "lets a worker record its item if the pop has just ended, and pops no further item"
     }
   },
   {
@@ -154,7 +154,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "",
     test: {
       file: "redis/server/Blocking.medium.test.ts",
-      name: "lets a worker record its item if the pop has just ended"
+      name: "lets a worker record its item if the pop has just ended, and pops no further item"
     }
   },
   {
@@ -166,7 +166,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "false",
     test: {
       file: "redis/server/Blocking.medium.test.ts",
-      name: "lets a worker record its item if the pop is in flight"
+      name: "lets a worker record its item if the pop is in flight, and pops no further item"
     }
   }
 ]

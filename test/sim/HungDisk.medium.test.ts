@@ -80,7 +80,7 @@ it.each([["keeps", 1_000_000, false], ["beyond its bound, ends", 1, true]])(
       application: "redis",
       redisClients: 4,
       starts: [[start], [start], [start]],
-      safetyMicros: 9_000_000
+      safetyMicros: 12_000_000
     })
     expect(marks.includes("connection ended for a hung disk")).toBe(isEnded)
   }
