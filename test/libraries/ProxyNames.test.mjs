@@ -52,10 +52,22 @@ const canRun = process.env.CI || spawnSync("haproxy", ["-v"]).status === 0
 describe.runIf(canRun)("HAProxy with names for the nodes", { timeout: 60_000 }, () => {
   afterEach(cleanUp)
 
-  it("does not let the name server overrule /etc/hosts", async () => {
-    const mocks = await start("ipv4@localhost")
-    await mocks.until(() => mocks.checks[1] > CHECKS_PER_ROUND)
-    expect(mocks.queries).toBe(0)
+  it.each([{}, { FOLLOW_DNS: "" }, { FOLLOW_DNS: "0" }])(
+    "does not let the name server overrule /etc/hosts, with the variables %j",
+    async (variables) => {
+      const mocks = await start("ipv4@localhost", variables)
+      await mocks.until(() => mocks.checks[1] + mocks.queries > CHECKS_PER_ROUND)
+      expect(mocks.queries).toBe(0)
+    }
+  )
+
+  it("refuses a value of FOLLOW_DNS that it does not know", () => {
+    const hosts = { N1: "127.0.0.1", N2: "127.0.0.1", N3: "127.0.0.1", BIND: "127.0.0.1:1" }
+    const { status, stderr } = spawnSync("haproxy", ["-c", "-f", SHIPPED], {
+      env: { ...process.env, ...hosts, FOLLOW_DNS: "true" },
+      encoding: "utf8"
+    })
+    expect([status, stderr]).toEqual([1, expect.stringContaining("FOLLOW_DNS to 1 or 0")])
   })
 
   it("follows a name that appears late and then moves, with FOLLOW_DNS", async () => {
