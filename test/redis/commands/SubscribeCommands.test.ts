@@ -307,6 +307,8 @@ describe("a subscription that waits for the leader", () => {
         node.held = false
         publishOld()
         write.answer()
+        // A busy node confirms a script as a read first, and only then writes it (HeldWrites.ts).
+        yield* say(publisher)
         read.answer({ _tag: "Refused", reason: "Behind" })
         expect(yield* say(subscriber)).toBe(
           confirmed("subscribe", "a", 1) + confirmed("psubscribe", "b*", 2) +
