@@ -106,6 +106,22 @@ describe("while a follower's disk pauses", () => {
       })
   )
 
+  it.scoped("beyond the bound, a read of a key is refused at once, and a probe waits", () =>
+    Effect.gen(function*() {
+      const { atLeader, cluster, id, open } = yield* start
+      const first = yield* open("GET a")
+      yield* cluster.gate(id).close
+      for (let count = 0; count < 8; count++) {
+        yield* atLeader("set", "a", "x".repeat(BOUND_BYTES / 2))
+      }
+      yield* until(() => first.isClosed)
+      expect((yield* open("RAFT READ linearizable GET a")).received).toMatch(/^-READONLY/)
+      const probe = yield* open("RAFT READ linearizable DBSIZE")
+      expect(probe.received).toBe("")
+      yield* until(() => probe.received !== "")
+      expect(probe.received).toMatch(/^-TRYAGAIN/)
+    }))
+
   it.scoped("beyond the bound, a subscriber is sent away once, and misses nothing later", () =>
     Effect.gen(function*() {
       const { atLeader, cluster, id, open, openGates, publishFor } = yield* start
