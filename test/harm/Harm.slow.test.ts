@@ -1,8 +1,9 @@
-import { execFile, execFileSync } from "node:child_process"
+import { execFileSync } from "node:child_process"
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
+import { runScript } from "../Script.js"
 
 const ROW = "no fault | connect: script beside a server"
 const ONLY = ["--only", "^no fault . connect: script beside"]
@@ -10,16 +11,7 @@ const ONLY = ["--only", "^no fault . connect: script beside"]
 describe("npm run harm", { timeout: 600_000 }, () => {
   const root = join(import.meta.dirname, "../..")
   const cwd = mkdtempSync(join(tmpdir(), "raftcache-repository-"))
-  // Not synchronous: Vitest fails a worker that does not answer for a minute.
-  const harm = (...words: Array<string>) =>
-    new Promise<{ status: number | null; stdout: string; stderr: string }>((resolve) => {
-      const child = execFile(
-        process.execPath,
-        ["test/harm/harm.mjs", ...words],
-        { cwd },
-        (_, stdout, stderr) => resolve({ status: child.exitCode, stdout, stderr })
-      )
-    })
+  const harm = (...words: Array<string>) => runScript(cwd, "test/harm/harm.mjs", words)
 
   // The working tree is 0.10.0, whose `close` waits for the refresh of another process.
   beforeAll(() => {

@@ -1,8 +1,9 @@
-import { execFile, execFileSync } from "node:child_process"
+import { execFileSync } from "node:child_process"
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, afterEach, beforeAll, expect } from "vitest"
+import { runScript } from "../Script.js"
 
 const TESTS = [
   "effect4",
@@ -28,16 +29,8 @@ export const useRepository = () => {
       cwd,
       stdio: "pipe"
     })
-  // Not synchronous: Vitest fails a worker that does not answer for a minute.
   const unchanged = (...words: Array<string>) =>
-    new Promise<{ status: number | null; stdout: string; stderr: string }>((resolve) => {
-      const child = execFile(
-        process.execPath,
-        ["test/unchanged/unchanged.mjs", ...words],
-        { cwd },
-        (_, stdout, stderr) => resolve({ status: child.exitCode, stdout, stderr })
-      )
-    })
+    runScript(cwd, "test/unchanged/unchanged.mjs", words)
   const edit = (file: string, find: string, replace: string) => {
     const text = readFileSync(join(cwd, file), "utf8")
     expect(text).toContain(find)
