@@ -42,7 +42,13 @@ const start = Effect.gen(function*() {
         yield* TestClock.adjust(1_000)
       }
     })
-  return { atLeader, cluster, id, open, openGates, publishFor }
+  const pauseBeyondBound = Effect.gen(function*() {
+    yield* cluster.gate(id).close
+    for (let count = 0; count < 8; count++) {
+      yield* atLeader("set", "a", "x".repeat(BOUND_BYTES / 2))
+    }
+  })
+  return { atLeader, cluster, id, open, openGates, pauseBeyondBound, publishFor }
 })
 
 const messagesOf = ({ received }: { received: string }) => received.match(/^m\d+/gm)?.length ?? 0
@@ -108,12 +114,9 @@ describe("while a follower's disk pauses", () => {
 
   it.scoped("beyond the bound, a read of a key is refused at once, and a probe waits", () =>
     Effect.gen(function*() {
-      const { atLeader, cluster, id, open } = yield* start
+      const { open, pauseBeyondBound } = yield* start
       const first = yield* open("GET a")
-      yield* cluster.gate(id).close
-      for (let count = 0; count < 8; count++) {
-        yield* atLeader("set", "a", "x".repeat(BOUND_BYTES / 2))
-      }
+      yield* pauseBeyondBound
       yield* until(() => first.isClosed)
       expect((yield* open("RAFT READ linearizable GET a")).received).toMatch(/^-READONLY/)
       const probe = yield* open("RAFT READ linearizable DBSIZE")
@@ -124,12 +127,9 @@ describe("while a follower's disk pauses", () => {
 
   it.scoped("beyond the bound, a subscriber is sent away once, and misses nothing later", () =>
     Effect.gen(function*() {
-      const { atLeader, cluster, id, open, openGates, publishFor } = yield* start
+      const { open, openGates, pauseBeyondBound, publishFor } = yield* start
       const first = yield* open("SUBSCRIBE news")
-      yield* cluster.gate(id).close
-      for (let count = 0; count < 8; count++) {
-        yield* atLeader("set", "a", "x".repeat(BOUND_BYTES / 2))
-      }
+      yield* pauseBeyondBound
       yield* until(() => first.isClosed)
       const second = yield* open("CLIENT SETINFO lib-name redis-py", "SUBSCRIBE news")
       expect((yield* open("INCR visits")).received).toMatch(/^-READONLY/)
