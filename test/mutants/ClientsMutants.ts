@@ -64,8 +64,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The state machine reads the local clock",
     source: "analysis",
     file: "kv/types/string/commands/StringSetCommands.ts",
-    find: "  const holds = condition === undefined ||\n",
-    replace: "  const holds = condition === undefined || performance.now() % 0.002 < 0.001 ||\n"
+    find: "(condition === undefined ||\n",
+    replace: "(condition === undefined || performance.now() % 0.002 < 0.001 ||\n"
   },
   {
     id: "X08",

@@ -16,8 +16,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K01",
     "Compare-and-set does not compare",
     "kv/types/string/commands/StringSetCommands.ts",
-    "  if (revision !== Integer.parse(words[2]!)) return reply.integer(revision)\n",
-    ""
+    "if (revision !== Integer.parse(words[2]!)) {",
+    "if (false) {"
   ),
   own(
     "K02",
@@ -127,8 +127,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K16",
     "A hash is modified while a snapshot reads it",
     "kv/store/Database.ts",
-    "!isOfType || value.generation !== this.shared.generation",
-    "!isOfType"
+    "isOfType && value.generation === this.shared.generation",
+    "isOfType"
   ),
   own(
     "K17",
@@ -249,8 +249,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K33",
     "MSETNX checks only its first key",
     "kv/types/string/commands/StringCommands.ts",
-    "    if (store.find(keyAt(words, at)) !== undefined) return reply.integer(0)",
-    "    if (at === 1 && store.find(keyAt(words, at)) !== undefined) return reply.integer(0)"
+    "    if (access(context, keyAt(words, at)) !== undefined) return reply.integer(0)",
+    "    if (at === 1 && access(context, keyAt(words, at)) !== undefined) return reply.integer(0)"
   ),
   own(
     "K34",

@@ -2,7 +2,7 @@
 import * as Levels from "../../contract/Levels.js"
 import { keyAt, matches } from "../../contract/Words.js"
 import * as CommandCost from "./CommandCost.js"
-import { entriesOf, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.js"
+import { access, entriesOf, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.js"
 import type { Context, DataCommand, Run } from "./DataCommand.js"
 import * as Selection from "./Selection.js"
 
@@ -23,8 +23,8 @@ const move: Run = (words, { index, reply, store }) => {
   if (typeof number === "string") return reply.error(number)
   if (number === store.number) return reply.error(SAME_OBJECT)
   const [key, target] = [keyAt(words, 1), store.shared.database(number)]
-  const stored = store.get(key)
-  if (stored === undefined || target.find(key) !== undefined) return reply.integer(0)
+  const stored = store.read(key)
+  if (stored === undefined || access({ store: target }, key) !== undefined) return reply.integer(0)
   target.put(key, stored.value, index, stored.expiresAtMillis)
   store.drop(key)
   store.notify("generic", "move_from", key)

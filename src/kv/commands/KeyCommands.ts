@@ -16,6 +16,7 @@ import * as Size from "../values/Size.js"
 import * as CommandCost from "./CommandCost.js"
 import { SAME_OBJECT } from "./DatabaseCommands.js"
 import {
+  access,
   entriesOf,
   erase,
   INSERTS,
@@ -56,7 +57,7 @@ const move = (
 
 const rename = (words: Words, { index, store }: Context): "Renamed" | "Absent" | "Same" => {
   const [from, to] = [keyAt(words, 1), keyAt(words, 2)]
-  const stored = store.get(from)
+  const stored = store.read(from)
   if (stored === undefined) return "Absent"
   if (from === to) return "Same"
   store.drop(from)
@@ -72,9 +73,9 @@ const renameAlways: Run = (words, context) => {
 }
 
 const renameIfAbsent: Run = (words, context) => {
-  const { reply, store } = context
-  if (store.find(keyAt(words, 1)) === undefined) return reply.error(NO_SUCH_KEY)
-  if (store.find(keyAt(words, 2)) !== undefined) return reply.integer(0)
+  const { reply } = context
+  if (access(context, keyAt(words, 1)) === undefined) return reply.error(NO_SUCH_KEY)
+  if (access(context, keyAt(words, 2)) !== undefined) return reply.integer(0)
   reply.integer(rename(words, context) === "Renamed" ? 1 : 0)
 }
 
@@ -95,8 +96,9 @@ const copy: Run = (words, { featureLevel, index, reply, store }) => {
   const [from, to] = [keyAt(words, 1), keyAt(words, 2)]
   if (from === to && target === store) return reply.error(SAME_OBJECT)
   store.lookUp(from)
-  const stored = store.get(from)
-  if (stored === undefined || (!replaces && target.find(to) !== undefined)) return reply.integer(0)
+  const stored = store.read(from)
+  if (stored === undefined) return reply.integer(0)
+  if (!replaces && access({ store: target }, to) !== undefined) return reply.integer(0)
   const { value } = stored
   move(target, to, { ...stored, value: typeOf(value).copy(value) }, index)
   target.notify("generic", "copy_to", to)
@@ -236,6 +238,7 @@ export const commands: ReadonlyArray<DataCommand> = [
   }),
   read("randomkey", "", "string | nil", "1.0.0", KeyReads.randomKey, "Returns a random key.", {
     ...READS,
+    isRandom: true,
     tips: [EVERYWHERE, ...UNCERTAIN]
   }),
   write("rename", "key newkey", "OK", "1.0.0", renameAlways, "Renames a key.", {

@@ -12,6 +12,7 @@ import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
 import { keyAt, matches } from "../../contract/Words.js"
 import type { CommandCost } from "../commands/CommandCost.js"
 import {
+  access,
   entriesOf,
   erase,
   NOT_AN_INTEGER,
@@ -159,7 +160,7 @@ function* restore(words: Words, context: Context): Steps {
   const options = optionsIn(words)
   if (typeof options === "string") return reply.error(options)
   const key = keyAt(words, 1)
-  if (options.replaces !== true && store.find(key) !== undefined) return reply.error(BUSY)
+  if (options.replaces !== true && access(context, key) !== undefined) return reply.error(BUSY)
   const ttl = Integer.parse(words[2]!)
   if (ttl === undefined) return reply.error(NOT_AN_INTEGER)
   if (ttl < 0) return reply.error(NEGATIVE_TTL)

@@ -71,9 +71,9 @@ const remove = Items.writing(sets, (_, words, { index, reply, store }) => {
 
 const move = Items.writing(sets, (set, words, context) => {
   const { index, reply, store } = context
-  if (set === undefined) return reply.integer(0)
   const [source, destination, member] = [keyAt(words, 1), keyAt(words, 2), words[3]!]
   const existing = collectionIn(context, sets, access(context, destination))
+  if (set === undefined) return reply.integer(0)
   if (typeof existing === "string") return reply.error(existing)
   const rank = set.members.search(member)
   if (rank < 0) return reply.integer(0)
@@ -288,6 +288,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "Returns random members of a set.",
     {
       ...READS,
+      isRandom: true,
       tips: UNCERTAIN,
       work: drawWork,
       differs: `A negative count asks for at most ${Sampling.DRAWS_LIMIT} members.`

@@ -14,6 +14,7 @@ import * as StreamId from "../StreamId.js"
 import { changeGroup, groupCostAt, noGroup, see } from "./GroupAccess.js"
 import type { Found } from "./GroupAccess.js"
 import {
+  accessStream,
   CHANGED_AT_ONCE,
   fail,
   idOrEndOf,
@@ -21,7 +22,6 @@ import {
   NAME_TOO_LONG,
   nameOf,
   parsed,
-  peek,
   write
 } from "./StreamAccess.js"
 
@@ -31,7 +31,7 @@ const KEY_REQUIRED = "ERR The XGROUP subcommand requires the key to exist. Note 
 /** Like `findGroup`, but the group need not exist, and with `makesStream` nor need the stream. */
 const findPlace = (store: Database, words: Words, makesStream = false): Found | string => {
   const [key, name] = [keyAt(words, 2), nameOf(words[3]!)]
-  const stream = peek(store, key) ?? (makesStream ? streams.create() : KEY_REQUIRED)
+  const stream = accessStream(store, key) ?? (makesStream ? streams.create() : KEY_REQUIRED)
   if (typeof stream === "string") return stream
   return name === undefined ? NAME_TOO_LONG : { key, stream, group: stream.group(name) }
 }

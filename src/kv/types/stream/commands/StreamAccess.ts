@@ -8,6 +8,7 @@ import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
 import {
+  access,
   collectionIn,
   entriesOf,
   lookUp,
@@ -100,6 +101,12 @@ export const peek = (store: Database, key: Key): Stream | undefined | string => 
   const record = store.find(key)
   if (record === undefined) return undefined
   return record.type.code === streams.code ? record.value as Stream : WRONG_TYPE
+}
+
+/** Like `peek`, but counts an access, for a write. */
+export const accessStream = (store: Database, key: Key): Stream | undefined | string => {
+  access({ store }, key)
+  return peek(store, key)
 }
 
 /** Like `peek`, but counts an access, and a hit or a miss. */

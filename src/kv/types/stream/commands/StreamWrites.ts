@@ -11,12 +11,12 @@ import type { History, Stream } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
 import {
+  accessStream,
   changeEach,
   idsOf,
   INVALID_ID,
   NO_SUCH_KEY,
   parsed,
-  peek,
   replyId,
   write
 } from "./StreamAccess.js"
@@ -135,7 +135,7 @@ const parseAdd = (words: Words) => {
 
 const add = parsed(parseAdd, ({ fields, options, wanted }, { index, reply, store }, words) => {
   const key = keyAt(words, 1)
-  const before = peek(store, key)
+  const before = accessStream(store, key)
   if (typeof before === "string") return reply.error(before)
   if (before === undefined && options.mustExist === true) return reply.nil()
   const id = nextId(wanted, before?.history.lastId ?? StreamId.MIN, store.timeMillis)
@@ -157,7 +157,7 @@ const parseTrim = (words: Words): Options | string => {
 
 const trimOnly = parsed(parseTrim, (options, { index, reply, store }, words) => {
   const key = keyAt(words, 1)
-  const before = peek(store, key)
+  const before = accessStream(store, key)
   if (typeof before === "string") return reply.error(before)
   let trimmed = 0
   store.change(streams, key, index, (stream) => (trimmed = trim(stream, options)) > 0)
@@ -167,7 +167,7 @@ const trimOnly = parsed(parseTrim, (options, { index, reply, store }, words) => 
 
 function* remove(words: Words, { index, reply, store }: Context): Steps {
   const key = keyAt(words, 1)
-  const before = peek(store, key)
+  const before = accessStream(store, key)
   if (typeof before !== "object") {
     return before === undefined
       ? reply.integer(0)
@@ -206,7 +206,7 @@ const parseHistory = (words: Words): Partial<History> & Pick<History, "lastId"> 
 
 const setHistory = parsed(parseHistory, (given, { reply, store }, words) => {
   const key = keyAt(words, 1)
-  const before = peek(store, key) ?? NO_SUCH_KEY
+  const before = accessStream(store, key) ?? NO_SUCH_KEY
   if (typeof before === "string") return reply.error(before)
   const { last, size } = before.entries
   if (last !== undefined && given.lastId < last.id) {

@@ -29,9 +29,9 @@ export const stringAt = (context: Context, key: Key.Key): Text | string => {
   return stringIn(access(context, key))
 }
 
-/** Whether the key holds another type than a string. Does not count as an access. */
-export const isNoString = ({ store }: Context, key: Key.Key): boolean =>
-  (store.find(key)?.type ?? strings) !== strings
+/** Whether the key holds another type than a string. Counts as an access. */
+export const isNoString = (context: Context, key: Key.Key): boolean =>
+  (access(context, key)?.type ?? strings) !== strings
 
 /** Like `stringAt`, and counts a hit or a miss. */
 export const readString = (context: Context, key: Key.Key): Text | string => {

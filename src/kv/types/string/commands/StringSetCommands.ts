@@ -11,6 +11,7 @@ import * as Levels from "../../../../contract/Levels.js"
 import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
 import {
+  access,
   bulkOrNil,
   entriesOf,
   equals,
@@ -99,9 +100,12 @@ const set: Run = (words, context) => {
   const before = store.get(key)
   const compares = condition === "ifeq" || condition === "ifne"
   const isOtherType = before !== undefined && !isString(before.value)
-  if ((options.get || compares) && isOtherType) return reply.error(WRONG_TYPE)
-  const holds = condition === undefined ||
-    isMet(condition, before?.value as Uint8Array | undefined, operand, before !== undefined)
+  const isRefused = (options.get || compares) && isOtherType
+  const holds = !isRefused && (condition === undefined ||
+    isMet(condition, before?.value as Uint8Array | undefined, operand, before !== undefined))
+  // A write counts its own access.
+  if (!holds) access(context, key)
+  if (isRefused) return reply.error(WRONG_TYPE)
   if (options.get) bulkOrNil(context, before?.value as Uint8Array | undefined)
   else if (holds) reply.simple("OK")
   else reply.nil()
@@ -114,7 +118,7 @@ const set: Run = (words, context) => {
 const KEY_COUNT_LIMIT = 2 ** 31 - 1
 
 const setMany: Run = (words, context) => {
-  const { reply, store } = context
+  const { reply } = context
   const count = Number(Integer.parse(words[1]!) ?? 0)
   if (count < 1 || count > KEY_COUNT_LIMIT) {
     return reply.error("ERR invalid numkeys value or out of range")
@@ -129,7 +133,7 @@ const setMany: Run = (words, context) => {
   let holds = true
   const check = (from: number, to: number): void => {
     for (let at = from; at < to && holds; at += 2) {
-      holds = (store.find(keyAt(words, at)) !== undefined) === (condition === "xx")
+      holds = (access(context, keyAt(words, at)) !== undefined) === (condition === "xx")
     }
   }
   const putSome = (from: number, to: number): void => {
@@ -165,7 +169,8 @@ const isMet = (
 const setIfAbsent: Run = (words, context) => {
   const key = keyAt(words, 1)
   const isThere = context.store.get(key) !== undefined
-  if (!isThere) put(context, key, words[2]!)
+  if (isThere) access(context, key)
+  else put(context, key, words[2]!)
   context.reply.integer(isThere ? 0 : 1)
 }
 
@@ -185,7 +190,10 @@ const compareAndSet: Run = (words, context) => {
   const { reply, store } = context
   const key = keyAt(words, 1)
   const revision = store.revision(key)
-  if (revision !== Integer.parse(words[2]!)) return reply.integer(revision)
+  if (revision !== Integer.parse(words[2]!)) {
+    access(context, key)
+    return reply.integer(revision)
+  }
   put(context, key, words[3]!)
   reply.simple("OK")
 }
