@@ -20,6 +20,9 @@ const COMMAND_LIMIT_BYTES = 4 * Steps.STEP_BYTES
 const writer = new ReplyEncoder()
 const costs = new EntryBudget()
 
+/** For each replica, the scripts that may make no random choice in a dry run (`Guard.choose`). */
+const redrawn = new WeakMap<Store, Set<string>>()
+
 export interface Conditions {
   /** The level at which the node would apply its next entry. */
   readonly featureLevel: number
@@ -48,17 +51,18 @@ export const run = (
   if (store.isFull || Eviction.isOverLimit(store)) return undefined
   if (command.length > COMMAND_LIMIT_BYTES) return undefined
   const { overdue, scriptReads } = store
-  const guard = store.undo = new Guard(hasLeadersTime)
+  if (!redrawn.has(store)) redrawn.set(store, new Set())
+  const guard = store.undo = new Guard(hasLeadersTime, redrawn.get(store)!)
   const entry = { store, index: draw, featureLevel, writer, costs, isAsked: true }
   store.scriptReads = undefined
   costs.begin(featureLevel)
   try {
-    if (!overdue.hide(nowMillis, () => endsSoon(applyEntry(entry, command)))) return undefined
-    if (overdue.wasMet) return undefined
+    const hasEnded = overdue.hide(nowMillis, () => endsSoon(applyEntry(entry, command)))
+    if (!hasEnded || overdue.wasMet) return guard.givenUp()
     return { answer: writer.take(), count: () => guard.counts.forEach((count) => count()) }
   } catch (thrown) {
     if (thrown !== NEEDS_LOG) throw thrown
-    return undefined
+    return guard.givenUp()
   } finally {
     writer.forget()
     store.undo = undefined

@@ -30,8 +30,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "U03",
     "A write modifies the nodes of a tree that an open snapshot shares",
     "values/Tree.ts",
-    "    copy.shape = this.shape\n    this.#owner = {}\n",
-    "    copy.shape = this.shape\n    copy.#owner = this.#owner\n"
+    "    this.#owner = {}\n    return this.draft()",
+    "    const copy = this.draft()\n    copy.#owner = this.#owner\n    return copy"
   ),
   own(
     "U04",

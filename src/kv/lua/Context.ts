@@ -23,12 +23,12 @@ export class Context {
   /** The globals of this run alone, such as `KEYS`. The host sets them before the run. */
   readonly variables = new Map<string, Value>()
   readonly meter: Meter
-  /** The seed of `math.random`. */
-  readonly seed: number
+  /** Gives the seed of `math.random`. It is called only if the script needs a generator. */
+  readonly seed: () => number
   readonly #states = new Map<object, unknown>()
   #addresses: Map<Reference, number> | undefined = undefined
 
-  constructor(environment: Environment, meter: Meter, seed: number) {
+  constructor(environment: Environment, meter: Meter, seed: () => number) {
     this.environment = environment
     this.meter = meter
     this.seed = seed

@@ -79,6 +79,8 @@ export class Caller {
   readonly #meter: Meter
   readonly #rights: Permissions.Rights
   readonly #draw: PseudoRandom.Draw
+  /** Called before a command that makes a random choice. */
+  readonly #beforeChoice: () => void
   readonly #isReadOnly: boolean
   #isFull: boolean
   /** Changed by SELECT, until the script ends. */
@@ -87,7 +89,14 @@ export class Caller {
   readonly #surcharge = (bytes: number): void => this.#meter.surcharge(bytes)
 
   /** `context` is that of the command that runs the script. */
-  constructor(context: Context, find: Find, meter: Meter, { isFull, isReadOnly }: Mode) {
+  constructor(
+    context: Context,
+    find: Find,
+    meter: Meter,
+    { isFull, isReadOnly }: Mode,
+    beforeChoice: () => void
+  ) {
+    this.#beforeChoice = beforeChoice
     this.reply = new ReplyToValue(meter)
     this.#context = context
     this.#database = context.store
@@ -117,6 +126,7 @@ export class Caller {
     if (typeof words === "string") return reply.error(ofLimit(this.#context, words))
     const bytes = command.work?.(words, store) ?? 0
     DryCommands.admit(command, words, store, bytes)
+    if (command.isRandom === true) this.#beforeChoice()
     if (command.kind === "Write" && bytes > store.limits.copied.one) {
       if (featureLevel < Levels.TRIALS) return reply.error(WRITES_TOO_MUCH)
       // Redis has no such limit, so no script is prepared for an error. Steps can be ended.

@@ -233,10 +233,14 @@ function* attempt(
   find: Find,
   meter: Meter
 ): StepsTo<Result | undefined> {
-  const lua = new LuaContext(environment, meter, context.draw)
   try {
     const mode = modeOf(flags, input.isReadOnly, context)
-    const caller = new Caller(context, find, meter, mode)
+    const beforeChoice = (): number => {
+      guardOf(context.store.shared)?.choose(subject.sha, mode.isReadOnly)
+      return context.draw
+    }
+    const lua = new LuaContext(environment, meter, beforeChoice)
+    const caller = new Caller(context, find, meter, mode, beforeChoice)
     lua.provide(callerOf, caller)
     const keys = yield* tableOf(input.keys, meter)
     const outcome = yield* start(lua, keys, yield* tableOf(input.args, meter))

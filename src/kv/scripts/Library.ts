@@ -173,7 +173,7 @@ export const runTopLevel = (
   registry: Registry,
   meter: Meter
 ): StepsTo<Lua.Outcome> => {
-  const context = new Context(environment, meter, 0)
+  const context = new Context(environment, meter, () => 0)
   context.provide(registryOf, registry)
   return Lua.run(program, context)
 }

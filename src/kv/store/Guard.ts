@@ -11,15 +11,37 @@ export const needsLog = (): never => {
   throw NEEDS_LOG
 }
 
+/** Once so many scripts are noted as redrawn, all scripts count as such. */
+const REDRAWN_LIMIT = 1_024
+
 export class Guard extends Undo {
   /** What a read also does on its node, such as counting a hit. A run that is given up does not. */
   readonly counts: Array<() => void> = []
   /** Whether `Database.readMillis` is close enough to the leader's time for a reply to show it. */
   readonly hasLeadersTime: () => boolean
+  readonly #redrawn: Set<string>
+  /** The script that has made a random choice in this run. */
+  #chooser: string | undefined
 
-  constructor(hasLeadersTime: () => boolean) {
+  /** `redrawn` has the scripts whose earlier runs were given up after a random choice. */
+  constructor(hasLeadersTime: () => boolean, redrawn: Set<string>) {
     super([], undefined)
     this.hasLeadersTime = hasLeadersTime
+    this.#redrawn = redrawn
+  }
+
+  /**
+   * Called before a script makes a random choice. An entry draws anew, so the choices after which
+   * a run is given up would become rarer than the others. A script may therefore choose only if it
+   * cannot write, and none of its runs has yet been given up after a choice.
+   */
+  choose(script: string, isReadOnly: boolean): void {
+    if (!isReadOnly || this.#redrawn.has(script) || this.#redrawn.size >= REDRAWN_LIMIT) needsLog()
+    this.#chooser = script
+  }
+
+  givenUp(): undefined {
+    if (this.#chooser !== undefined) this.#redrawn.add(this.#chooser)
   }
 
   /** Also puts off the counts of the reads on a frozen view, which is a store of its own. */

@@ -82,11 +82,16 @@ export class Tree {
 
   /** Returns a copy, in constant time. Later writes to either tree do not change the other. */
   copy(): Tree {
-    const copy = new Tree()
-    copy.#root = this.#root
-    copy.shape = this.shape
     this.#owner = {}
-    return copy
+    return this.draft()
+  }
+
+  /** A copy that is valid only until the next write to this tree, which then copies nothing. */
+  draft(): Tree {
+    const draft = new Tree()
+    draft.#root = this.#root
+    draft.shape = this.shape
+    return draft
   }
 
   /** Returns an item, which later writes do not change. The caller must not modify it. */

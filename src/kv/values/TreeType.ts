@@ -227,6 +227,7 @@ export const treeType = <A extends TreeValue, Name extends string>(
       return value
     },
     copy: ({ head, trees }) => new Value(trees.map((tree) => tree.copy()), head),
+    toTry: ({ head, trees }) => new Value(trees.map((tree) => tree.draft()), head),
     addTo,
     partsOf: (value, begin) => partsOf(value, partKind, begin),
     load: (kind, bytes, earlier) =>

@@ -134,6 +134,11 @@ export interface CollectionType<A extends Collection, Name extends string = stri
   create(): A
   /** Calls `write` with the value, and returns whether it has changed the value. */
   change(value: A, write: (value: A) => boolean | void, featureLevel: number, shape: Shape): boolean
+  /**
+   * Returns a value on which a dry run can try a write, in a time that does not depend on its size.
+   * `value` stays as it is. The result may call `giveUp` instead of making a change.
+   */
+  toTry(value: A, giveUp: () => never): A
   /** Whether a key is deleted if a write leaves it with this value. */
   isEmpty(value: A): boolean
 }

@@ -118,7 +118,8 @@ const RUNNERS: ReadonlyArray<Request> = [
 
 /** A script that makes one call, and replies with a list of its reply. */
 export const inScript = (request: Request): Request => [
-  ...RUNNERS[0]!,
+  // Only a script that cannot write may make a random choice in a dry run.
+  ...RUNNERS[request[0]!.includes("rand") ? 3 : 0]!,
   "0",
   JSON.stringify([[1, request]])
 ]

@@ -1,5 +1,6 @@
 /** Which requests end in a dry run, and which must enter the log. */
 import { assert, describe, it } from "@effect/vitest"
+import { onTestFinished, vi } from "vitest"
 import { sha1 } from "../../../src/base/bytes/Sha1.js"
 import * as Command from "../../../src/contract/Command.js"
 import type { Key } from "../../../src/contract/Key.js"
@@ -13,6 +14,8 @@ import * as Layout from "../../../src/kv/memory/Layout.js"
 import { LIMIT_BYTES, sizeOf } from "../../../src/kv/store/ScriptTable.js"
 import { Store } from "../../../src/kv/store/Store.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
+import { HashOrderedMap } from "../../../src/kv/values/HashOrderedMap.js"
+import { Tree } from "../../../src/kv/values/Tree.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
 import { many } from "../types/Reading.js"
@@ -66,7 +69,68 @@ class Replica extends ScriptReplica {
 
 const NEITHER = [GIVEN_UP, GIVEN_UP] as const
 
+describe("a random choice", () => {
+  const choices = [
+    "math.random(1)",
+    "pcall(math.random, 1) and 1",
+    "#redis.call('srandmember', 's')",
+    "#redis.call('hrandfield', 'h')",
+    "#redis.call('zrandmember', 'z')",
+    "#redis.call('randomkey')"
+  ]
+  const start = () => new Replica("sadd s a", "hset h f v", "zadd z 1 a")
+  const readOnly = (body: string) => `#!lua flags=no-writes\n${body}`
+
+  it("ends the dry run of a script that may write", () => {
+    for (const choice of choices) {
+      assert.strictEqual(start().dryScript(`return ${choice}`), GIVEN_UP, choice)
+    }
+  })
+
+  it("is made in the dry run of a script that cannot write", () => {
+    for (const choice of choices) {
+      assert.strictEqual(start().dryScript(readOnly(`return ${choice}`)), 1, choice)
+    }
+  })
+
+  it("is made in the log once a run has been given up after one", () => {
+    const replica = start()
+    const script = readOnly("if math.random() > 0.5 then return redis.call('time') end return 0")
+    const outcomes = many(40, (at) => String(at)).map((at) => {
+      replica.conditions = { ...replica.conditions, draw: Number(at) }
+      return replica.dryScript(script)
+    })
+    assert.include(outcomes, 0)
+    assert.notInclude(outcomes.slice(outcomes.indexOf(GIVEN_UP)), 0)
+    assert.strictEqual(replica.dryScript(readOnly("return math.random(1)")), 1)
+  })
+})
+
 describe("a dry run", () => {
+  it("copies no collection, and leaves none for the next write to copy", () => {
+    const items = (form: string) => many(600, (at) => form.replaceAll("#", `${at}`)).join(" ")
+    const replica = new Replica(
+      `hset h ${items("f# v")}`,
+      `sadd s ${items("m#")}`,
+      `zadd z ${items("# m#")}`,
+      "xgroup create x g 0 mkstream"
+    )
+    const copies = [vi.spyOn(HashOrderedMap.prototype, "copy"), vi.spyOn(Tree.prototype, "copy")]
+    onTestFinished(() => copies.forEach((spy) => spy.mockRestore()))
+    const lines = [
+      "hdel h none",
+      "hgetdel h fields 1 none",
+      "hgetex h ex 9 fields 1 none",
+      "hpersist h fields 1 f1",
+      "sadd s m1",
+      "zrem z none",
+      "xack x g 1-1"
+    ]
+    for (const line of lines) assert.notInclude(replica.both(line), GIVEN_UP, line)
+    assert.deepStrictEqual(replica.both("hdel h none f1"), NEITHER)
+    assert.deepStrictEqual(copies.map(({ mock }) => mock.calls.length), [0, 0])
+  })
+
   it("is given up for each command that is neither listed nor a read", () => {
     const replica = new Replica()
     const others = CommandTable.all.filter(({ kind, name }) => kind !== "Read" && !LISTED.has(name))

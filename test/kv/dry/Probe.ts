@@ -138,7 +138,7 @@ export class Probe {
   run(request: Request, database = 0): EncodedReply.Decoded | undefined {
     const [store, logged, [ofDry, ofLogged]] = [this.#store, this.#logged, this.#witnesses]
     const { featureLevel } = store
-    const [entry, before, draw] = [
+    const [entry, before, index] = [
       entryOf(request, database),
       localOf(store),
       logged.store.index + 1
@@ -148,7 +148,8 @@ export class Probe {
       featureLevel,
       nowMillis: this.#nowMillis,
       hasLeadersTime: () => true,
-      draw
+      // A request that may write must end as its entry does, whatever each of them draws.
+      draw: request[0]!.endsWith("_ro") ? index : index + 1
     }
     const result = DryRun.run(store, entry, conditions)
     assertSame(ofDry.take(), NOTHING, "effects before count()", request)
@@ -156,7 +157,7 @@ export class Probe {
     assertSame(localOf(store), before, "local state", request)
     if (result === undefined) return undefined
     logged.apply(entry, featureLevel)
-    logged.store.lookups.own(draw)
+    logged.store.lookups.own(index)
     const reply = `0 deferred, ${Buffer.from(result.answer).toString("latin1")}`
     assertSame(reply, logged.reply, "reply", request)
     assertSame(ofDry.take(), ofLogged.take(), "effects after count()", request)

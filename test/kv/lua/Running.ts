@@ -11,7 +11,7 @@ import type { Value } from "../../../src/kv/lua/Value.js"
 const standard = Lua.environmentOf(libraries)
 
 export const contextOf = (limit = 2 ** 28, environment = standard): Context =>
-  new Context(environment, new Meter(limit), 1)
+  new Context(environment, new Meter(limit), () => 1)
 
 const show = (value: Value): string =>
   typeof value === "object" || value === undefined ? typeOf(value) : String(value)

@@ -34,7 +34,7 @@ class Rand48 {
   }
 }
 
-const generator = ({ seed }: Context): Rand48 => new Rand48().seed(seed)
+const generator = ({ seed }: Context): Rand48 => new Rand48().seed(seed())
 
 /** `base ^ exponent` */
 export const power = (base: number, exponent: number, meter: Meter): number => {

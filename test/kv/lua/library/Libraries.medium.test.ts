@@ -85,7 +85,7 @@ describe("the state of Lua's libraries", () => {
 
   it("gives random numbers that depend on the seed of the run alone", () => {
     const drawn = (seed: number) =>
-      resultOf("return math.random()", new Context(environment, new Meter(Infinity), seed))
+      resultOf("return math.random()", new Context(environment, new Meter(Infinity), () => seed))
     assert.strictEqual(drawn(1), drawn(1))
     assert.notStrictEqual(drawn(1), drawn(2))
   })

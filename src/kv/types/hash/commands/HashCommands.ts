@@ -240,7 +240,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "6.2.0",
     HashReads.random,
     "Returns one or more random fields of a hash.",
-    { ...SOME, work: HashReads.drawn }
+    { ...SOME, isRandom: true, work: HashReads.drawn }
   ),
   write("hset", PAIRS, "integer", "2.0.0", set, "Sets the values of one or more fields in a hash."),
   write("hmset", PAIRS, "OK", "2.0.0", setMany, "Sets the values of one or more fields in a hash."),

@@ -244,6 +244,7 @@ export const commands: ReadonlyArray<DataCommand> = [
     "Returns one or more random members of a sorted set.",
     {
       ...SOME,
+      isRandom: true,
       work: (words, store) => {
         const request = Sampling.requestOf(words, "withscores")
         const set = Items.peek(store, sortedSets, keyAt(words, 1))
