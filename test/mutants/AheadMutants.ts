@@ -185,5 +185,17 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "node/requests/Deadlines.test.ts",
       name: "a long entry does so on a follower that is ahead of its disk, but not on a leader"
     }
+  },
+  {
+    id: "AH20",
+    title: "A merged write counts as requested when its later part was",
+    source: "analysis",
+    file: "raft/Durability.ts",
+    find: "since: earlier.since,",
+    replace: "since,",
+    test: {
+      file: "raft/replication/ApplyAhead.test.ts",
+      name: "counts a stall from the oldest part of a merged write"
+    }
   }
 ]

@@ -112,6 +112,13 @@ describe("a follower whose disk hangs", () => {
     expect(sent(actionsOf(state, persisted(499))).at(-1)).toEqual(send("n2", accepted(1, 4)))
     expect(sent(actionsOf(state, persisted(500))).at(-1)).toEqual(send("n2", accepted(1, 500)))
   })
+
+  it("counts a stall from the oldest part of a merged write", () => {
+    const full = hung(5, { ...limits, aheadBytes: 1e6, inflightAppends: 4 })
+    const [state] = run(full, tick(7), next(6), persisted(4))
+    expect(state.writes).toHaveLength(1)
+    expect(Durability.stalledAt(state)).toBe(full.now + state.config.electionTimeoutTicks)
+  })
 })
 
 describe("a node whose term is not durable", () => {
