@@ -70,6 +70,14 @@ export const make = (
         answer(outcome)
       }, ...rest)
     },
+    hold: (hold, answer) => {
+      let answered: ReturnType<typeof ask> | undefined = ask(() => describeRead("linearizable"))
+      node.hold(hold, (outcome) => {
+        answered?.(outcome)
+        answered = undefined
+        answer(outcome)
+      })
+    },
     // A direct read would not be recorded, and would succeed on a paused or crashed node.
     readNow: () => undefined,
     read: (answer, mode = "linearizable", keys) => {

@@ -10,19 +10,22 @@ const own = (
 ): Mutant => ({ id, title, source: "analysis", application: "redis", file, find, replace })
 
 const CONNECTION = "redis/server/ConnectionWrites.ts"
+const CLOSING = "redis/server/Closing.ts"
+const WRITES = "node/requests/Writes.ts"
 
 const all: ReadonlyArray<Mutant> = [
   own(
     "HW01",
     "A held write is confirmed like a stale read",
-    "node.read(confirmed, \"linearizable\",",
-    "node.read(confirmed, \"stale\","
+    "reads.add(confirm, this.#deadlines.next(this.#state))",
+    "reads.add(confirm, this.#deadlines.next(this.#state), \"stale\")",
+    "node/Loop.ts"
   ),
   own(
     "HW02",
     "A held write gets its dry run although its confirmation is refused",
-    "if (confirmation._tag === \"Refused\") {",
-    "if (false) {"
+    "if (outcome._tag === \"Readable\") held.confirmation",
+    "if (true) held.confirmation"
   ),
   own(
     "HW03",
@@ -45,8 +48,8 @@ const all: ReadonlyArray<Mutant> = [
   own(
     "HW06",
     "A write that fails its dry run enters the log, and the next one of its connection stays held",
-    "line.held > 1 ? this.logAll() : this.#log(this.#take())",
-    "this.#log(this.#take())"
+    "if (write.line.held > 1) this.logAll()",
+    "if (false) this.logAll()"
   ),
   own(
     "HW07",
@@ -110,13 +113,14 @@ const all: ReadonlyArray<Mutant> = [
     "A node that stops refuses the writes that it has held",
     "    writes.logAll()\n",
     "",
-    "redis/server/Serving.ts"
+    CLOSING
   ),
   own(
     "HW17",
     "A write that enters the log late gets its whole timeout again",
-    "isLate(write, outcome) && ",
-    "false && "
+    "this.add(command, answer, deadlineAt, before, sender)",
+    "this.add(command, answer, newDeadlineAt, before, sender)",
+    WRITES
   ),
   own(
     "HW18",
@@ -130,15 +134,94 @@ const all: ReadonlyArray<Mutant> = [
     "isOpen && isDry",
     "false && isDry",
     CONNECTION
+  ),
+  own(
+    "HW20",
+    "An entry counts as following an unknown outcome that came after it was sent",
+    "Math.max(this.#followed, unknown)",
+    "this.#unknown"
+  ),
+  own(
+    "HW21",
+    "A write that was held times out only after the writes in front of it",
+    "!reviewsAll && ",
+    "",
+    WRITES
+  ),
+  own(
+    "HW22",
+    "Held writes do not slow down a bulk load",
+    "if (hold.sender !== undefined) hold.sender.isCrowded = this.#isCrowded()",
+    "",
+    WRITES
+  ),
+  own(
+    "HW23",
+    "All connections may hold more writes before any is answered",
+    "this.#first = writes",
+    "this.#ready.push(writes)",
+    "redis/server/ConnectionTurns.ts"
+  ),
+  own(
+    "HW24",
+    "A dry run passes the record of a consumer",
+    "if (line.records > 0 && !isPoll) return false",
+    ""
+  ),
+  own(
+    "HW25",
+    "The record of a consumer passes a held write of its connection",
+    "if (line.held > (before === undefined ? line.polls : 0)) this.logAll()",
+    ""
+  ),
+  own(
+    "HW26",
+    "A write that is answered by its dry run keeps its room at the node",
+    "node.endHold(this.#take())",
+    "this.#take()"
+  ),
+  own(
+    "HW27",
+    "A node that stops cuts a pipeline",
+    "if (this.isInPipeline && this.hasInput) this.isFinishing = true",
+    "if (false) this.isFinishing = true",
+    "redis/server/Connection.ts"
+  ),
+  own(
+    "HW28",
+    "A node that stops waits for a client that always has a request in flight",
+    "if (this.isFinishing && !this.hasInput) this.dismiss()",
+    "",
+    "redis/server/Connection.ts"
+  ),
+  own(
+    "HW29",
+    "The waits of a node that stops add up to more than 5 s",
+    "Math.min(millis, leftOf(CLOSING_MILLIS))",
+    "millis",
+    CLOSING
+  ),
+  own(
+    "HW30",
+    "The time for a worker counts from the signal",
+    "waiters.hasPopped(WORKERS_MILLIS)",
+    "leftOf(WORKERS_MILLIS) > 0",
+    CLOSING
   )
 ]
 
 const unit = (name: string) => ({ file: "redis/server/HeldWrites.test.ts", name })
 const served = (name: string) => ({ file: "redis/server/DryRuns.test.ts", name })
+const held = (name: string) => ({ file: "node/requests/Holds.test.ts", name })
+const closing = (name: string) => ({ file: "redis/server/Closing.test.ts", name })
+
+const POLLER = "a consumer that finds nothing with XREADGROUP GROUP group live STREAMS events > "
+const KEEPS_DEADLINE =
+  "keeps its deadline if it enters the log, also behind a write with a later one"
 
 /** The simulator finds these mutants late, or never. */
 const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
-  HW02: unit("is refused when its confirmation times out, and never takes effect"),
+  HW02: unit("is left to the node after a refusal, with the hold that has its deadline"),
   HW05: unit("is followed by an entry if its outcome is unknown"),
   HW06: unit("do so, too, if the first one turns out to write"),
   HW07: unit("let the earlier reads run just before a dry answer, by the node's time"),
@@ -151,12 +234,20 @@ const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
     name: "is given up if it meets an overdue key, but not beside one"
   },
   HW16: served("before the node stops"),
-  HW17: unit("keeps its deadline if it enters the log late"),
+  HW17: held(KEEPS_DEADLINE),
   HW18: unit("is that of a turn, for the first runs and for the deciding ones"),
-  HW19: served(
-    "a consumer that finds nothing with XREADGROUP GROUP group live STREAMS events > " +
-      "gets its reply although that entry is refused"
-  )
+  HW19: served(`${POLLER}gets its reply although that entry is refused`),
+  HW20: unit("is followed only by an entry that was sent after its outcome became unknown"),
+  HW21: held(KEEPS_DEADLINE),
+  HW22: held("tells its sender when the queue is half full, so that a bulk load slows down"),
+  HW23: unit("comes before that of the connections, which would hold ever more writes"),
+  HW24: unit("do not pass the record of a consumer, except for polls"),
+  HW25: unit("are not passed by the record of a consumer, except for polls"),
+  HW26: unit("gives its room back to the node when it is answered"),
+  HW27: closing("finishes a pipeline that it has begun, and starts no further one"),
+  HW28: closing("does not wait for a client that always has a request in flight"),
+  HW29: closing("ends in time although a pipeline never does"),
+  HW30: closing("gives a worker its time from the reply to its pop")
 }
 
 export const mutants: ReadonlyArray<Mutant> = all.map((mutant) => {

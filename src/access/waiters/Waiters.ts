@@ -16,6 +16,7 @@ import * as Key from "../../contract/Key.js"
 import { withoutKeys } from "../../contract/KeyPositions.js"
 import type { KeyPositions } from "../../contract/KeyPositions.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { access } from "../../kv/commands/DataCommand.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { Wait } from "../../kv/commands/Wait.js"
 import type { Database } from "../../kv/store/Database.js"
@@ -195,12 +196,13 @@ export class Waiters {
     return () => this.#end(waiter, NOTHING)
   }
 
-  /**
-   * Proposes no more pops, so their waiters wait until `close`. Returns whether a pop is in flight,
-   * or has ended in the last `recentMillis`.
-   */
-  stopPops(recentMillis: number): boolean {
+  /** Proposes no more pops, so their waiters wait until `close`. */
+  stopPops(): void {
     this.#mayPop = false
+  }
+
+  /** Whether a pop is in flight, or has ended in the last `recentMillis`. */
+  hasPopped(recentMillis: number): boolean {
     return this.#parts.nowMillis() - this.#lastPopEndMillis < recentMillis ||
       [...this.#all].some(({ busySinceMillis, pop }) => pop && busySinceMillis !== undefined)
   }
@@ -329,6 +331,7 @@ export class Waiters {
     const read = { positions, words, mode: "linearizable", run: () => {} } as const
     StoreReads.command(node, store, read, (outcome) => {
       if (outcome._tag !== "Answered") return this.#finish(waiter, outcome as Refused)
+      for (const key of waiter.wait.keys) access({ store }, key)
       waiter.words = waiter.wait.pinned?.(store) ?? waiter.words
       waiter.wait = waiter.command.waits?.(waiter.words) ?? waiter.wait
       if (this.#hasAny(waiter) || this.#hasOtherType(waiter)) return this.#serve(waiter)

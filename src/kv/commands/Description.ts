@@ -5,6 +5,7 @@
  */
 import type { Words } from "../../contract/Command.js"
 import type { KeyPositions } from "../../contract/KeyPositions.js"
+import type { Database } from "../store/Database.js"
 
 /** The groups of `COMMAND DOCS` and of the documentation. Redis has all of them except "raft". */
 export type Group =
@@ -35,6 +36,9 @@ export type ReplyTypes =
   | ReplyType
   | `${ReplyType} | ${ReplyType}`
   | `${ReplyType} | ${ReplyType} | ${ReplyType}`
+
+/** For the poll of a consumer: the request that records the consumer as seen, if that is due. */
+export type Sighting = (words: Words, store: Database, nowMillis: number) => Words | undefined
 
 export interface Description extends KeyPositions {
   /**
@@ -80,6 +84,7 @@ export interface Description extends KeyPositions {
    * accept only certain values, such as the 0 or 1 of SETBIT.
    */
   readonly values?: Readonly<Record<string, ReadonlyArray<string>>>
+  readonly sighting?: Sighting
   /** How the command differs from that of Redis, in one line. */
   readonly differs?: string
 }

@@ -11,9 +11,12 @@ import type { EventLoop } from "../../service/EventLoop.js"
 /** Time limit for all connections together in one iteration of the event loop. */
 const LIMIT_MILLIS = 8
 
-interface Connection {
-  scheduled: boolean
+interface Worker {
   turn(nowMillis: number): void
+}
+
+interface Connection extends Worker {
+  scheduled: boolean
 }
 
 export class ConnectionTurns {
@@ -22,6 +25,7 @@ export class ConnectionTurns {
   /** The connections that wait for the end of an entry. */
   readonly #parked = new Set<Connection>()
   #ready: Array<Connection> = []
+  #first: Worker | undefined
   #isScheduled = false
   /**
    * Deadline for this event loop iteration, by `EventLoop.monotonicMillis`. It is 0 until the
@@ -63,6 +67,19 @@ export class ConnectionTurns {
     if (connection.scheduled) return
     connection.scheduled = true
     this.#ready.push(connection)
+    this.#runSoon()
+  }
+
+  /**
+   * Like `schedule`, but ahead of all connections. It is for the held writes, which would pile up
+   * if every connection could add more before any is answered.
+   */
+  scheduleFirst(writes: Worker): void {
+    this.#first = writes
+    this.#runSoon()
+  }
+
+  #runSoon(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
     this.#loop.soon(this.#run)
@@ -78,15 +95,16 @@ export class ConnectionTurns {
     const ready = this.#ready
     let taken = 0
     // A turn can schedule further connections, which are added at the end of `ready`.
-    while (taken < ready.length) {
+    while (this.#first !== undefined || taken < ready.length) {
       const nowMillis = this.#loop.monotonicMillis()
       if (this.isOver(nowMillis)) break
-      const connection = ready[taken++]!
-      connection.scheduled = false
-      connection.turn(nowMillis)
+      const worker = this.#first ?? ready[taken]!
+      if (this.#first === undefined) ready[taken++]!.scheduled = false
+      this.#first = undefined
+      worker.turn(nowMillis)
     }
     this.#ready = ready.slice(taken)
-    this.#isScheduled = this.#ready.length > 0
+    this.#isScheduled = this.#first !== undefined || this.#ready.length > 0
     if (this.#isScheduled) this.#loop.afterIo(this.#run)
   }
 }

@@ -1,7 +1,8 @@
 /**
  * All writes of the Redis clients pass through here on their way to the node. One that seems to
  * change nothing is *held*: it waits like a linearizable read, and then gets a dry run
- * (docs/adr/0057-dry-runs.md). If that run is given up, the write enters the log after all.
+ * (docs/adr/0057-dry-runs.md). If that run is given up, the write enters the log after all. This
+ * file keeps the order. The node admits, times and refuses each write (node/requests/Holds.ts).
  *
  * A write takes effect after the earlier writes of its connection. It also follows those that their
  * clients may have given up, so that an old write cannot overwrite its repetition. Three rules
@@ -15,7 +16,8 @@ import { Queue } from "../../base/Queue.js"
 import { SequenceMap } from "../../base/SequenceMap.js"
 import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
 import * as DryRun from "../../kv/DryRun.js"
-import type { Before, Node, ReadOutcome, WriteOutcome } from "../../node/Node.js"
+import type { Before, Node, Readable, WriteOutcome } from "../../node/Node.js"
+import type { Hold } from "../../node/requests/Holds.js"
 import type { Sender } from "../../node/requests/Sender.js"
 import type { Server } from "../commands/Command.js"
 import type { ConnectionTurns } from "./ConnectionTurns.js"
@@ -27,10 +29,21 @@ export const PATIENCE_MILLIS = 50
 /** About the CPU time that is wasted on a held write which enters the log untried. */
 const HOLD_MILLIS = 0.02
 
-/** The numbers of unanswered writes of one connection. At least one of them is 0. */
-export interface Line {
-  held: number
-  logged: number
+/** The numbers of unanswered writes of one connection. */
+export class Line {
+  held = 0
+  logged = 0
+  /** The polls among the held writes (`Candidate.isPoll`). */
+  polls = 0
+  /** The records of consumers, which are not counted as logged (`HeldWrites.record`). */
+  records = 0
+
+  /** A held write never stands beside a logged one, and only a poll stands beside a record. */
+  assertOrder(): void {
+    const others = this.held - this.polls
+    if (Math.min(this.held, this.logged) === 0 && Math.min(others, this.records) === 0) return
+    throw new Error(`the writes of a connection are out of order: ${JSON.stringify(this)}`)
+  }
 }
 
 export interface Write {
@@ -51,21 +64,17 @@ export interface Candidate {
   /** See Forecast.ts. */
   readonly slot: number
   readonly isScript: boolean
+  /** Whether it is the poll of a consumer, and no read of its connection waits before it. */
+  readonly isPoll: boolean
 }
 
-interface Held {
+interface Held extends Hold {
   readonly write: Write
   readonly slot: number
+  readonly isPoll: boolean
   isHeld: boolean
-  confirmation: ReadOutcome | undefined
+  confirmation: Readable | undefined
 }
-
-const UNKNOWN: WriteOutcome = { _tag: "UnknownOutcome" }
-
-/** Whether the write has missed its deadline with its confirmation. A bulk load has none. */
-const isLate = ({ sender }: Write, confirmation: ReadOutcome): boolean =>
-  confirmation._tag === "Refused" && sender?.isBulk !== true &&
-  (confirmation.reason === "NoLeader" || confirmation.reason === "Behind")
 
 export interface Parts extends Pick<Server, "draw" | "loop" | "store"> {
   readonly node: Node["Type"]
@@ -73,8 +82,6 @@ export interface Parts extends Pick<Server, "draw" | "loop" | "store"> {
 }
 
 export class HeldWrites {
-  /** Used by `ConnectionTurns`. */
-  scheduled = false
   readonly #parts: Parts
   readonly #forecast = new Forecast()
   readonly #held = new Queue<Held>()
@@ -95,11 +102,11 @@ export class HeldWrites {
   /** For the pops of blocking commands, which keep their order among the other writes. */
   readonly write: Node["Type"]["write"] = (command, answer, before, sender) => {
     const sinceMillis = this.#parts.loop.monotonicMillis()
-    const line = { held: 0, logged: 0 }
+    const line = new Line()
     this.start({ line, command, sender, before, answer, sinceMillis, number: 0 }, undefined)
   }
 
-  /** Calls `write.answer`, but not before it returns. Only `UnknownOutcome` may not be the last. */
+  /** Calls `write.answer` exactly once, but not before it returns. */
   start(write: Write, candidate: Candidate | undefined): void {
     const { line, sinceMillis } = write
     // The process may have been paused, and the close may be right behind the write.
@@ -108,11 +115,27 @@ export class HeldWrites {
     this.#lastMillis = sinceMillis
     this.#open.add(write.number = ++this.#arrivals, write)
     if (candidate !== undefined && this.#seemsIdle(write, candidate)) {
-      return this.#hold(write, candidate.slot)
+      return this.#hold(write, candidate)
     }
     const oldest = this.#held.first?.write
     if (line.held > 0 || (oldest && this.#mayBeGivenUp(oldest, sinceMillis))) this.logAll()
-    this.#log(write)
+    this.#log(write, undefined)
+  }
+
+  /**
+   * Logs that a consumer is alive. The record keeps its place among the requests of its connection,
+   * except for polls, which cannot show it and so still need no entries. No client waits for it, so
+   * none can have given it up.
+   */
+  record({ answer, before, command, line, sender }: Omit<Write, "number" | "sinceMillis">): void {
+    if (line.held > (before === undefined ? line.polls : 0)) this.logAll()
+    line.records++
+    line.assertOrder()
+    const ended = (outcome: WriteOutcome): void => {
+      line.records--
+      answer(outcome, false)
+    }
+    this.#parts.node.write(command, ended, before, sender)
   }
 
   /** From now on, no write passes one that has arrived by this time. */
@@ -122,9 +145,11 @@ export class HeldWrites {
 
   logAll(): void {
     const nowMillis = this.#parts.loop.monotonicMillis()
-    for (let held = this.#held.first; held !== undefined; held = this.#held.first) {
+    // No connection may have both held and logged writes, not even for a moment.
+    const all = Array.from({ length: this.#held.size }, () => this.#take())
+    for (const held of all) {
       this.#forecast.wasted(held.slot, nowMillis - HOLD_MILLIS, nowMillis)
-      this.#log(this.#take())
+      this.#log(held.write, held)
     }
   }
 
@@ -134,7 +159,7 @@ export class HeldWrites {
     for (let now = nowMillis;; now = loop.monotonicMillis()) {
       const { first } = this.#held
       if (first?.confirmation === undefined) return
-      if (turns.isOver(now)) return turns.schedule(this)
+      if (turns.isOver(now)) return turns.scheduleFirst(this)
       if (!this.#decide(first, first.confirmation, now)) return
     }
   }
@@ -144,9 +169,13 @@ export class HeldWrites {
   }
 
   /** Only a guess, by the log's clock and by a state that may lag. */
-  #seemsIdle({ command, line, sinceMillis }: Write, { isScript, slot }: Candidate): boolean {
+  #seemsIdle(
+    { command, line, sinceMillis }: Write,
+    { isPoll, isScript, slot }: Candidate
+  ): boolean {
     const { loop, node, turns } = this.#parts
     if (line.logged > 0 || this.#followed < this.#unknown) return false
+    if (line.records > 0 && !isPoll) return false
     if (!this.#forecast.isWorthTrying(slot, sinceMillis)) return false
     if (node.state().leader === undefined) return false
     // A script costs too much to run it twice, and a command too little to risk a round trip.
@@ -158,27 +187,34 @@ export class HeldWrites {
     return false
   }
 
-  #hold(write: Write, slot: number): void {
+  #hold(write: Write, { isPoll, slot }: Candidate): void {
     const { node, turns } = this.#parts
-    const held: Held = { write, slot, isHeld: true, confirmation: undefined }
-    write.line.held++
-    this.#held.add(held)
-    const confirmed = (outcome: ReadOutcome): void => {
-      held.confirmation = outcome
-      if (held.isHeld) return turns.schedule(this)
-      // The timeout of the write has begun anew in the log, but its client must not wait longer.
-      if (isLate(write, outcome) && this.#open.get(write.number)) write.answer(UNKNOWN, true)
+    const { command, line, sender } = write
+    const held: Held = {
+      command,
+      sender,
+      batch: undefined,
+      write,
+      slot,
+      isPoll,
+      isHeld: true,
+      confirmation: undefined
     }
-    node.read(confirmed, "linearizable", undefined, write.sender)
+    line.held++
+    if (isPoll) line.polls++
+    line.assertOrder()
+    this.#held.add(held)
+    node.hold(held, (outcome) => {
+      if (!held.isHeld) return
+      if (outcome._tag === "Readable") held.confirmation = outcome
+      else if (held === this.#held.first) this.#logFirst()
+      else this.logAll()
+      turns.scheduleFirst(this)
+    })
   }
 
   /** Answers the first held write, or logs it. Returns false if it must wait. */
-  #decide({ slot, write }: Held, confirmation: ReadOutcome, nowMillis: number): boolean {
-    if (confirmation._tag === "Refused") {
-      if (isLate(write, confirmation)) this.#answer(this.#take(), confirmation, true)
-      else this.logAll()
-      return true
-    }
+  #decide({ slot, write }: Held, confirmation: Readable, nowMillis: number): boolean {
     const [oldest] = this.#open.values()
     const mustFollow = oldest !== write && this.#mayBeGivenUp(oldest!, nowMillis)
     // In a backlog, the node knows best which writes may pass.
@@ -189,8 +225,8 @@ export class HeldWrites {
   }
 
   #runOrLog(write: Write, slot: number, clockMillis: number, nowMillis: number): void {
-    const { loop, store } = this.#parts
-    const { before, command, line, sinceMillis } = write
+    const { loop, node, store } = this.#parts
+    const { before, command, sinceMillis } = write
     const hasLeadersTime = () => this.#hasLeadersTime(clockMillis, nowMillis - sinceMillis)
     // `before` runs the earlier reads of the connection, which may need the leader's time.
     const mayRun = before === undefined ||
@@ -198,12 +234,13 @@ export class HeldWrites {
     const result = mayRun ? this.#run(command, clockMillis, hasLeadersTime) : undefined
     if (result === undefined) {
       this.#forecast.wasted(slot, nowMillis, loop.monotonicMillis())
-      return line.held > 1 ? this.logAll() : this.#log(this.#take())
+      return this.#logFirst()
     }
     this.#forecast.saved(slot)
     if (before !== undefined) store.overdue.hide(clockMillis, () => before(true))
     result.count()
-    this.#answer(this.#take(), { _tag: "Done", answer: result.answer, index: store.index }, true)
+    node.endHold(this.#take())
+    this.#answer(write, { _tag: "Done", answer: result.answer, index: store.index }, true)
   }
 
   #run(
@@ -220,26 +257,35 @@ export class HeldWrites {
     return this.#parts.node.isLeadersTime?.(clockMillis, waitedMillis) === true
   }
 
-  #take(): Write {
+  #take(): Held {
     const held = this.#held.take()!
     held.isHeld = false
     held.write.line.held--
-    return held.write
+    if (held.isPoll) held.write.line.polls--
+    return held
   }
 
-  #log(write: Write): void {
+  #logFirst(): void {
+    const { write } = this.#held.first!
+    if (write.line.held > 1) this.logAll()
+    else this.#log(write, this.#take())
+  }
+
+  #log(write: Write, hold: Hold | undefined): void {
     const { before, command, line, sender } = write
     const unknown = this.#unknown
     line.logged++
+    line.assertOrder()
     const ended = (outcome: WriteOutcome): void => {
       line.logged--
+      line.assertOrder()
       // The node applies its entries in order, so the unknown ones have come first or never will.
       if (outcome._tag === "Done") this.#followed = Math.max(this.#followed, unknown)
       else if (outcome._tag === "UnknownOutcome") this.#unknown++
       this.#answer(write, outcome, false)
-      if (this.#held.first?.confirmation !== undefined) this.#parts.turns.schedule(this)
+      if (this.#held.first?.confirmation !== undefined) this.#parts.turns.scheduleFirst(this)
     }
-    this.#parts.node.write(command, ended, before, sender)
+    this.#parts.node.write(command, ended, before, sender, hold)
   }
 
   #answer(write: Write, outcome: WriteOutcome, isDry: boolean): void {

@@ -29,10 +29,10 @@ import * as ServerOptions from "./ServerOptions.js"
 import type { Checked, Options } from "./ServerOptions.js"
 import * as Serving from "./Serving.js"
 
+export { CLOSE_GRACE_MILLIS, LINGER_MILLIS } from "./Closing.js"
 export { KEEP_ALIVE_MILLIS } from "./ServerContext.js"
 export { CONNECTIONS_LIMIT, GROUP_NAME } from "./ServerOptions.js"
 export type { Options } from "./ServerOptions.js"
-export { CLOSE_GRACE_MILLIS, LINGER_MILLIS } from "./Serving.js"
 
 /**
  * The server cannot start. `message` says what happened, why, and what to do.

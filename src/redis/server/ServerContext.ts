@@ -46,6 +46,8 @@ export interface Shared {
   readonly writes: HeldWrites
   /** Limits how long slow requests, such as KEYS, run in each event loop iteration. */
   readonly slices: TimeSlices
+  /** Whether each connection ends with the pipeline that it is in (Closing.ts). */
+  isClosing: boolean
   /** Counts and logs that a connection is closed for its memory (ClientMemory.ts). */
   readonly evicted: (client: Client, why: string) => void
   readonly closed: (connection: { readonly client: Client }) => void

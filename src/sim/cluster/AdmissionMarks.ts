@@ -8,7 +8,7 @@ const EARLY = { least: 0.2, most: 0.8 }
 export const watch = (world: World, node: Node["Type"]): Node["Type"] => {
   const { marks, scenario: { disk, requestTimeoutMillis } } = world
   if (disk.bytesPerSecond === undefined) return node
-  const write: typeof node.write = (command, answer, before, sender) => {
+  const write: typeof node.write = (command, answer, before, sender, hold) => {
     const calledMicros = world.nowMicros
     const answered: typeof answer = (outcome) => {
       const waited = (world.nowMicros - calledMicros) / (1_000 * requestTimeoutMillis)
@@ -20,7 +20,7 @@ export const watch = (world: World, node: Node["Type"]): Node["Type"] => {
       }
       answer(outcome)
     }
-    node.write(command, answered, before, sender)
+    node.write(command, answered, before, sender, hold)
   }
   return { ...node, write }
 }

@@ -36,6 +36,7 @@ import * as RoundOracle from "../oracles/process/RoundOracle.js"
 import * as StepOracle from "../oracles/process/StepOracle.js"
 import * as TailOracle from "../oracles/process/TailOracle.js"
 import { TickOracle } from "../oracles/process/TickOracle.js"
+import { TimeoutOracle } from "../oracles/process/TimeoutOracle.js"
 import type { OnStep } from "../oracles/SnapshotOracle.js"
 import * as AdmissionMarks from "./AdmissionMarks.js"
 import * as OutcomeHash from "./OutcomeHash.js"
@@ -91,6 +92,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const retries = new RetryOracle(world, backlog, replica.machine.trials)
   const queues = new QueueOracle(world, replica.machine)
   const pendingWrites = new PendingWritesOracle(world, replica.machine)
+  const timeouts = new TimeoutOracle(world)
   const ports = Layer.effect(Network, Effect.map(Network, (each) => notices.watch(each))).pipe(
     Layer.provide(network.layer(number)),
     Layer.provideMerge(Layer.provide(watched, storage))
@@ -113,7 +115,8 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     compaction,
     backlog,
     queues,
-    pendingWrites
+    pendingWrites,
+    timeouts
   ]
   const { bounds, heartbeatMillis, limits, requestTimeoutMillis } = scenario
   const node = NodeProgram.make({
@@ -137,7 +140,8 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   })
   const started = Effect.map(
     Effect.zipRight(setClock, node),
-    (each) => pendingWrites.watch(queues.watch(OutcomeHash.watch(world.recorder, each)))
+    (each) =>
+      timeouts.watch(pendingWrites.watch(queues.watch(OutcomeHash.watch(world.recorder, each))))
   )
   return Layer.scoped(Node, Effect.map(started, (each) => AdmissionMarks.watch(world, each))).pipe(
     Layer.provide(Layer.merge(ports, machine))

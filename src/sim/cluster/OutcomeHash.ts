@@ -11,6 +11,7 @@ export const watch = (recorder: Recorder, node: Node["Type"]): Node["Type"] => {
     ...node,
     write: (command, answer, ...rest) => node.write(command, hashed(answer), ...rest),
     read: (answer, ...rest) => node.read(hashed(answer), ...rest),
+    hold: (hold, answer) => node.hold(hold, hashed(answer)),
     transfer: (to, answer) => node.transfer(to, hashed(answer)),
     snapshot: (answer) => node.snapshot(hashed(answer)),
     changeMembers: (change, answer) => node.changeMembers(change, hashed(answer))

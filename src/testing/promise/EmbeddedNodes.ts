@@ -42,6 +42,7 @@ const whileOpen = (
     ...node,
     write: (...given) => void (isRefused(given[1]) || node.write(...given)),
     read: (...given) => void (isRefused(given[0]) || node.read(...given)),
+    hold: (...given) => void (isRefused(given[1]) || node.hold(...given)),
     changeMembers: (...given) => void (isRefused(given[1]) || node.changeMembers(...given))
   }
 }

@@ -4,8 +4,8 @@ import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
 import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as Levels from "../../../src/contract/Levels.js"
+import * as Closing from "../../../src/redis/server/Closing.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
-import * as Serving from "../../../src/redis/server/Serving.js"
 import type { FakeNode } from "../FakeNode.js"
 import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
@@ -326,7 +326,7 @@ describe("a node that stops", () => {
         yield* receives(other, ":1\r\n")
         worker.send(requests("BLPOP k 0"))
         yield* untilBlocked(1)
-        yield* TestClock.adjust(Serving.WORKERS_MILLIS + RedisServer.LINGER_MILLIS)
+        yield* TestClock.adjust(Closing.WORKERS_MILLIS + RedisServer.LINGER_MILLIS)
         expect(yield* ended(worker)).toBe(ITEM)
         other.socket.destroy()
         worker.socket.destroy()
@@ -339,7 +339,7 @@ describe("a node that stops", () => {
       const { node, stop, worker } = yield* stopping
       node.apply(call("rpush k a"))
       yield* receives(worker, ITEM)
-      yield* TestClock.adjust(Serving.WORKERS_MILLIS)
+      yield* TestClock.adjust(Closing.WORKERS_MILLIS)
       yield* stop
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
       expect(yield* ended(worker)).toBe(ITEM)

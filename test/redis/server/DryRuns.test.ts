@@ -14,6 +14,8 @@ const READS = "return(redis.call('get',KEYS[1]))"
 const POLLS = "redis.call('zremrangebyscore','due',0,50)return(redis.call('rpoplpush','none','to'))"
 const LIBRARY = "#!lua name=all\nredis.register_function('one', function() return 1 end)"
 
+const nextTurn = Effect.promise(() => new Promise(setImmediate))
+
 const wordsOf = (line: string) => line.split(" ")
 
 const lines = (...requests: ReadonlyArray<string>): string =>
@@ -288,6 +290,47 @@ describe.each([
       client.send(lines(poll, "XGROUP DELCONSUMER events group live"))
       yield* Effect.promise(() => client.until((text) => text.endsWith(":0\r\n")))
       expect(yield* group()).not.toContain("live")
+    }))
+
+  it.scopedLive.each(
+    [
+      ["XINFO CONSUMERS events group", /live/],
+      // A blocking poll does not wait for its record, so neither does a read behind it.
+      ...(poll.includes("BLOCK") ? [] : ["LPOP none", poll])
+        .map((write) => [`XINFO GROUPS events;${write}`, /consumers :2/] as const)
+    ] as const
+  )("is shown by the next request of its pipeline: %s", ([next, shown]) =>
+    Effect.gen(function*() {
+      const { node, say } = yield* polling(0)
+      node.holdsWrites = true
+      const replies = yield* Effect.fork(say(`${poll};${next}`))
+      // The confirmations of all reads come before the entries are applied.
+      yield* Effect.promise(() => node.called(2))
+      for (let turns = 0; turns < 3; turns++) yield* nextTurn
+      node.holdsWrites = false
+      for (const call of node.calls.filter(({ kind }) => kind === "write")) call.answer()
+      expect(yield* replies).toMatch(shown)
+    }))
+
+  it.scopedLive.each(
+    [
+      ["XINFO CONSUMERS events group", /^\*1 /],
+      ["XINFO GROUPS events", /consumers :1/]
+    ] as const
+  )(
+    "is not shown by the previous request of its pipeline: %s",
+    ([previous, shown]) =>
+      Effect.gen(function*() {
+        const { say } = yield* polling(0)
+        expect(yield* say(`${previous};${poll}`)).toMatch(shown)
+      })
+  )
+
+  it.scopedLive("needs no entries for the polls that share its connection", () =>
+    Effect.gen(function*() {
+      const { entries, say } = yield* polling(0)
+      yield* say(["a", "b", "c", "a"].map((name) => poll.replace("live", name)).join(";"))
+      expect(entries()).toBe(3)
     }))
 
   it.scopedLive("is not created by a poll that fails", () =>

@@ -7,7 +7,7 @@ import { Node } from "../../../src/node/Node.js"
 import type { Before } from "../../../src/node/Node.js"
 import { Sender } from "../../../src/node/requests/Sender.js"
 import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.js"
-import { HeldWrites, PATIENCE_MILLIS } from "../../../src/redis/server/HeldWrites.js"
+import { HeldWrites, Line, PATIENCE_MILLIS } from "../../../src/redis/server/HeldWrites.js"
 import type { Write } from "../../../src/redis/server/HeldWrites.js"
 import { FakeNode } from "../FakeNode.js"
 import type { Call } from "../FakeNode.js"
@@ -16,6 +16,7 @@ const encode = (line: string) => Command.encodeCall(Command.words(...line.split(
 
 const TAKE = "SET lock mine NX"
 const RELEASE = "DEL lock"
+const POLL = "RPOP events"
 
 /** A busy server whose node answers only on demand. Somebody else holds the key `lock`. */
 const start = () => {
@@ -48,7 +49,7 @@ const start = () => {
   const writes = new HeldWrites({ draw, loop, node, store: fake.store, turns })
   const answers: Array<string> = []
   const connect = () => {
-    const [line, sender] = [{ held: 0, logged: 0 }, new Sender("Redis")]
+    const [line, sender] = [new Line(), new Sender("Redis")]
     const send = (text: string, before?: Before) => {
       const answer: Write["answer"] = ({ _tag }, isDry) =>
         void answers.push(`${text}: ${isDry && _tag === "Done" ? "dry" : _tag}`)
@@ -62,9 +63,18 @@ const start = () => {
         sinceMillis: clock.millis
       }
       const isScript = text.startsWith("EVAL")
-      writes.start(write, text.startsWith("INCR") ? undefined : { slot: text.length, isScript })
+      const candidate = { slot: text.length, isScript, isPoll: text === POLL }
+      writes.start(write, text.startsWith("INCR") ? undefined : candidate)
     }
-    return { send, sender }
+    const record = () =>
+      writes.record({
+        line,
+        sender,
+        before: undefined,
+        answer: () => {},
+        command: encode("INCR seen")
+      })
+    return { record, send, sender }
   }
   /** Ends an iteration of the event loop. */
   const iterate = () => {
@@ -87,7 +97,20 @@ const start = () => {
   const [one, other] = [connect(), connect()]
   /** Another node's write, which this node applies before it confirms a read. */
   const elsewhere = (line: string) => fake.apply(encode(line))
-  return { answer, answers, clock, elsewhere, fake, iterate, logged, one, other, wait, writes }
+  return {
+    answer,
+    answers,
+    clock,
+    elsewhere,
+    fake,
+    iterate,
+    logged,
+    one,
+    other,
+    turns,
+    wait,
+    writes
+  }
 }
 
 describe("a write that seems to change nothing", () => {
@@ -115,30 +138,40 @@ describe("a write that seems to change nothing", () => {
     expect(logged).toEqual([TAKE])
   })
 
-  it("is refused when its confirmation times out, and never takes effect", () => {
-    const { answer, answers, logged, one } = start()
+  it("gives its room back to the node when it is answered", () => {
+    const { answer, fake, one } = start()
     one.send(TAKE)
-    answer("read", { _tag: "Refused", reason: "NoLeader" })
-    expect([answers, logged]).toEqual([[`${TAKE}: Refused`], []])
+    expect(fake.holds.size).toBe(1)
+    answer("read")
+    expect(fake.holds.size).toBe(0)
   })
 
-  it.each([["Overloaded", false], ["Behind", true]] as const)(
-    "enters the log after a refusal that does not hold for a write (%s)",
-    (reason, isBulk) => {
-      const { answer, answers, logged, one } = start()
-      one.sender.isBulk = isBulk
-      one.send(TAKE)
-      answer("read", { _tag: "Refused", reason })
-      expect([answers, logged]).toEqual([[], [TAKE]])
-    }
-  )
+  it("is left to the node after a refusal, with the hold that has its deadline", () => {
+    const { answer, answers, fake, logged, one, other } = start()
+    one.send(TAKE)
+    other.send("LPOP none")
+    fake.calls.shift()!.answer({ _tag: "Refused", reason: "NoLeader" })
+    expect([answers, logged, fake.holds.size]).toEqual([[], [TAKE], 1])
+    answer("write", { _tag: "Refused", reason: "NoLeader" })
+    answer("read")
+    expect(answers).toEqual([`${TAKE}: Refused`, "LPOP none: dry"])
+  })
 
-  it("keeps its deadline if it enters the log late", () => {
-    const { answer, answers, one, writes } = start()
+  it("does not wait for earlier held writes after a refusal", () => {
+    const { fake, logged, one, other } = start()
+    one.send(TAKE)
+    other.send("LPOP none")
+    fake.calls[1]!.answer({ _tag: "Refused", reason: "Behind" })
+    expect(logged).toEqual([TAKE, "LPOP none"])
+  })
+
+  it("is answered once if its confirmation fails after it has entered the log", () => {
+    const { answer, answers, logged, one, writes } = start()
     one.send(TAKE)
     writes.logAll()
     answer("read", { _tag: "Refused", reason: "NoLeader" })
-    expect(answers).toEqual([`${TAKE}: UnknownOutcome`])
+    answer("write")
+    expect([answers, logged]).toEqual([[`${TAKE}: Done`], [TAKE]])
   })
 })
 
@@ -163,6 +196,25 @@ describe("the writes of one connection", () => {
     one.send(RELEASE)
     one.send(TAKE)
     expect(logged).toEqual([RELEASE, TAKE])
+  })
+
+  it("are not passed by the record of a consumer, except for polls", () => {
+    const { logged, one, other } = start()
+    one.send(POLL)
+    one.record()
+    expect(logged.splice(0)).toEqual(["INCR seen"])
+    other.send(TAKE)
+    other.record()
+    expect(logged).toEqual([POLL, TAKE, "INCR seen"])
+  })
+
+  it("do not pass the record of a consumer, except for polls", () => {
+    const { logged, one } = start()
+    one.record()
+    one.send(POLL)
+    expect(logged).toEqual(["INCR seen"])
+    one.send(TAKE)
+    expect(logged).toEqual(["INCR seen", POLL, TAKE])
   })
 
   it("let the earlier reads run just before a dry answer, by the node's time", () => {
@@ -253,6 +305,18 @@ describe("a write that its client may have given up", () => {
     expect(answers.at(-1)).toBe(`${TAKE}: dry`)
   })
 
+  it("is followed only by an entry that was sent after its outcome became unknown", () => {
+    const { fake, logged, one, other } = start()
+    // In a backlog, the write of another connection can pass it.
+    one.send("INCR n")
+    other.send("INCR light")
+    const [passed, passing] = fake.calls.splice(0)
+    passed!.answer({ _tag: "UnknownOutcome" })
+    passing!.answer()
+    other.send("DEL n")
+    expect(logged).toEqual(["INCR n", "INCR light", "DEL n"])
+  })
+
   it("is also followed by the pop of a blocking command", () => {
     const { logged, one, wait, writes } = start()
     one.send("LPUSHX list item")
@@ -272,6 +336,14 @@ describe("a write that its client may have given up", () => {
 })
 
 describe("the time for dry runs", () => {
+  it("comes before that of the connections, which would hold ever more writes", () => {
+    const { answer, answers, one, turns } = start()
+    one.send(TAKE)
+    turns.schedule({ scheduled: false, turn: () => void answers.push("connection") })
+    answer("read")
+    expect(answers).toEqual([`${TAKE}: dry`, "connection"])
+  })
+
   it("is that of a turn, for the first runs and for the deciding ones", () => {
     const { answer, answers, clock, iterate, logged, one } = start()
     clock.runMillis = 1

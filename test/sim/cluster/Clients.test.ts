@@ -79,6 +79,10 @@ class Stage {
     return {
       write: (command, answer) => ask(command, answer),
       read: (answer) => ask(undefined, answer),
+      hold: () => {
+        throw new Error("clients do not ask for it")
+      },
+      endHold: () => {},
       snapshot: () => {
         throw new Error("clients do not ask for it")
       },

@@ -132,6 +132,8 @@ class Stage {
     const service: Node["Type"] = {
       write: unused,
       read: unused,
+      hold: unused,
+      endHold: unused,
       snapshot: unused,
       transfer: unused,
       changeMembers: unused,

@@ -40,10 +40,10 @@ export class PendingWritesOracle implements StepOracle {
   }
 
   watch(node: Node["Type"]): Node["Type"] {
-    const write: typeof node.write = (command, answer, before, sender) => {
+    const write: typeof node.write = (command, answer, before, sender, hold) => {
       if (sender !== undefined) this.#senders.add(sender)
       if (sender?.isRedisConnection !== true || this.#trials?.isVerdict(command) === true) {
-        return node.write(command, answer, before, sender)
+        return node.write(command, answer, before, sender, hold)
       }
       const orphans = [...this.#open].filter((each) => each.sender.hasEnded)
       const open = { sender, isPassed: false }
@@ -53,7 +53,7 @@ export class PendingWritesOracle implements StepOracle {
         if (outcome._tag === "Done") this.#applied(node, open, orphans)
         answer(outcome)
       }
-      node.write(command, answered, before, sender)
+      node.write(command, answered, before, sender, hold)
     }
     return { ...node, write }
   }

@@ -203,7 +203,7 @@ const AFTER_ALL = StreamId.format(StreamId.MAX - 1n)
  * Redis does since 7.2. A read of pending entries does so at every feature level. Undefined if no
  * record is due.
  */
-export const sighting = (
+const sighting = (
   words: Command.Words,
   store: Database,
   nowMillis: number
@@ -277,6 +277,7 @@ export const commands = [
       access: READS_VALUE,
       work: readCost,
       waits,
+      sighting,
       differs: "Returns at most some thousand entries at once."
     }
   ),

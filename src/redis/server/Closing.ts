@@ -1,0 +1,72 @@
+/** The graceful shutdown of the Redis server (docs/operations.md#graceful-shutdown-and-restart). */
+import { Deferred, Effect, Exit, Option } from "effect"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
+import type { Bound } from "../../service/Socket.js"
+import type { Connection } from "./Connection.js"
+import type { Shared } from "./ServerContext.js"
+
+/**
+ * How long a closing server keeps its connections open after the node has handed over, so that
+ * clients of Sentinel learn of the new leader, and clients of `connect` can move to another node
+ * first.
+ */
+export const LINGER_MILLIS = 250
+
+/**
+ * How long a closing server serves on after a blocking command has taken an item. Celery and RQ
+ * record the item with further commands, and lose it if those get no reply.
+ */
+export const WORKERS_MILLIS = 200
+
+/** How long a closing server waits for pending replies. */
+export const CLOSE_GRACE_MILLIS = 2_000
+
+/** How long a closing server serves on at most, for workers and pipelines together. */
+export const SERVING_MILLIS = 3_000
+
+/** All waits end by this time, so that the process exits within 5 s. */
+export const CLOSING_MILLIS = 4_500
+
+const POLL_MILLIS = 10
+
+/**
+ * Closes the server. It first serves on for workers, and then until the pipelines that it has begun
+ * are finished. Connections stay open while the node hands over its leadership, and for
+ * `LINGER_MILLIS` more, but new requests are left unanswered. The remaining connections then have
+ * `CLOSE_GRACE_MILLIS` to receive pending replies. After that, each pending write is answered with
+ * what is known of its outcome, and the connection is closed.
+ */
+export const close = (
+  shared: Shared,
+  listener: Bound,
+  connections: ReadonlySet<Connection>
+): Effect.Effect<void> =>
+  Effect.gen(function*() {
+    const { node, server: { waiters }, writes } = shared
+    const clock = yield* Effect.clock
+    const beganMillis = monotonicMillis(clock)
+    const leftOf = (millis: number): number => beganMillis + millis - monotonicMillis(clock)
+    const serveWhile = function*(isNeeded: () => boolean) {
+      while (isNeeded() && leftOf(SERVING_MILLIS) > 0) yield* Effect.sleep(POLL_MILLIS)
+    }
+    // This runs in a finalizer, which a timeout can interrupt only if it is told so.
+    const within = (millis: number, wait: Effect.Effect<void>) =>
+      Effect.timeoutOption(Effect.interruptible(wait), Math.min(millis, leftOf(CLOSING_MILLIS)))
+
+    waiters.stopPops()
+    yield* serveWhile(() => connections.size > 0 && waiters.hasPopped(WORKERS_MILLIS))
+    shared.isClosing = true
+    yield* serveWhile(() => [...connections].filter((each) => each.finishPipeline()).length > 0)
+
+    const closed = yield* Deferred.make<void>()
+    listener.close(() => Deferred.unsafeDone(closed, Exit.void))
+    for (const connection of connections) connection.dismiss()
+    waiters.close()
+    // A node that drains takes no more writes.
+    writes.logAll()
+    yield* within(leftOf(CLOSING_MILLIS - LINGER_MILLIS), node.drain)
+    yield* within(LINGER_MILLIS, closed)
+    for (const connection of connections) connection.drain()
+    if (Option.isSome(yield* within(CLOSE_GRACE_MILLIS, closed))) return
+    for (const connection of connections) connection.abort()
+  })

@@ -1,0 +1,107 @@
+/** What a server that closes still does for pipelines and workers. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import * as Command from "../../../src/contract/Command.js"
+import * as Closing from "../../../src/redis/server/Closing.js"
+import { UNANSWERED_LIMIT } from "../../../src/redis/server/UnansweredRequests.js"
+import { FakeNode } from "../FakeNode.js"
+import { HOST, serveOnTestClock } from "../FakeServer.js"
+import { RawClient, request } from "../RawClient.js"
+
+const INCR = request("INCR", "n")
+
+const start = Effect.gen(function*() {
+  const scope = yield* Scope.make()
+  const node = new FakeNode()
+  const server = yield* Scope.extend(serveOnTestClock(node), scope)
+  const connect = RawClient.scoped({ host: HOST, port: server.port() })
+  const [client, other] = [yield* connect, yield* connect]
+  const stop = Effect.acquireRelease(
+    Effect.tap(Effect.fork(Scope.close(scope, Exit.void)), TestClock.adjust(1)),
+    (closing) => Effect.zipRight(TestClock.adjust(2 * Closing.CLOSING_MILLIS), Fiber.join(closing))
+  )
+  const called = (count: number) => Effect.promise(() => node.called(count))
+  const release = () => {
+    node.held = false
+    for (const call of node.calls.slice()) call.answer()
+  }
+  return { called, client, node, other, release, stop }
+})
+
+const receives = (client: RawClient, end: string) =>
+  Effect.promise(() => client.until((text) => text.endsWith(end)))
+
+describe("a server that closes", () => {
+  it.scoped("finishes a pipeline that it has begun, and starts no further one", () =>
+    Effect.gen(function*() {
+      const { called, client, node, other, release, stop } = yield* start
+      const size = 3 * UNANSWERED_LIMIT
+      node.held = true
+      client.send(INCR.repeat(size))
+      yield* called(UNANSWERED_LIMIT)
+      yield* stop
+      expect(node.hasLeft).toBe(false)
+      release()
+      yield* receives(client, `:${size}\r\n`)
+      client.send(INCR)
+      other.send(request("GET", "n"))
+      expect(yield* receives(other, "\r\n")).toBe(`$4\r\n${size}\r\n`)
+      yield* TestClock.adjust(20)
+      expect([node.hasLeft, node.senders.length]).toEqual([true, size])
+    }))
+
+  it.scoped("waits for the rest of a pipeline whose first part is answered", () =>
+    Effect.gen(function*() {
+      const { client, node, stop } = yield* start
+      client.send(INCR + INCR.slice(0, 5))
+      yield* receives(client, ":1\r\n")
+      yield* stop
+      expect(node.hasLeft).toBe(false)
+      client.send(INCR.slice(5))
+      expect(yield* receives(client, ":2\r\n")).toBe(":1\r\n:2\r\n")
+    }))
+
+  it.scoped("does not wait for a client that always has a request in flight", () =>
+    Effect.gen(function*() {
+      const { called, client, node, stop } = yield* start
+      node.held = true
+      client.send(INCR + INCR.slice(0, 5))
+      const [first] = yield* called(1)
+      yield* stop
+      client.send(INCR.slice(5))
+      yield* called(2)
+      first!.answer()
+      yield* receives(client, ":1\r\n")
+      yield* TestClock.adjust(20)
+      expect(node.hasLeft).toBe(true)
+    }))
+
+  it.scoped("ends in time although a pipeline never does", () =>
+    Effect.gen(function*() {
+      const { called, client, node, stop } = yield* start
+      node.held = true
+      client.send(INCR + INCR.slice(0, 5))
+      yield* called(1)
+      const closing = yield* stop
+      yield* TestClock.adjust(Closing.CLOSING_MILLIS - 1)
+      expect(closing.unsafePoll()).not.toBeNull()
+      expect(yield* Effect.promise(() => client.ended())).toMatch(/^-UNKNOWN/)
+    }))
+
+  it.scoped("gives a worker its time from the reply to its pop", () =>
+    Effect.gen(function*() {
+      const { called, client, node, release, stop } = yield* start
+      node.apply(Command.encodeCall(Command.words("RPUSH", "tasks", "task")))
+      node.held = true
+      client.send(request("BRPOP", "tasks", "0"))
+      yield* called(1)
+      yield* stop
+      yield* TestClock.adjust(2 * Closing.WORKERS_MILLIS)
+      release()
+      yield* receives(client, "task\r\n")
+      yield* TestClock.adjust(Closing.WORKERS_MILLIS - 1)
+      expect(node.hasLeft).toBe(false)
+      client.send(request("HSET", "unacked", "task", "1"))
+      expect(yield* receives(client, ":1\r\n")).toMatch(/:1\r\n$/)
+    }))
+})
