@@ -1,6 +1,6 @@
 # Build it in the folder of the installed package, or in a clone after `npm run build`:
 #
-#   docker build --file deploy/Dockerfile --tag raftcache:0.11.0 .
+#   docker build --file deploy/Dockerfile --tag raftcache:0.12.0 .
 ARG BASE=docker.io/library/node:24-slim
 FROM $BASE
 
