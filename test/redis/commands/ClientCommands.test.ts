@@ -63,10 +63,20 @@ describe("CLIENT", () => {
       const [elsewhere] = yield* two
       const id = String(yield* idOf(elsewhere))
       const { connect } = yield* serve({}, Object.assign(new FakeNode(), { id: "n2" }))
-      const [stranger, client] = [yield* connect, yield* connect]
+      // The first client of this node is the stranger whom the id must not name.
+      yield* connect
+      const client = yield* connect
       expect(yield* ask(client, "CLIENT", "TRACKING", "ON", "REDIRECT", id)).toMatch(/not exist/)
       expect(yield* ask(client, "CLIENT", "KILL", "ID", id)).toBe(":0\r\n")
-      expect(yield* idOf(stranger)).toBeLessThan(2 ** 52)
+    }))
+
+  it.scopedLive("ID has at most 14 digits, beyond which Lua clients round a number", () =>
+    Effect.gen(function*() {
+      const connections = 10 ** 13
+      for (const id of ["n1", "n2", "n3", "raftcache-0", "raftcache-1", "raftcache-2"]) {
+        const { connect } = yield* serve({}, Object.assign(new FakeNode(), { id }))
+        expect((yield* idOf(yield* connect)) + connections).toBeLessThan(10 ** 14)
+      }
     }))
 
   it.scopedLive("KILL closes the connection with the given address", () =>
