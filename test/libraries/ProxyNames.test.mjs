@@ -1,9 +1,13 @@
-/** How deploy/haproxy.cfg finds nodes by name, with mocks of the name server and the HTTP port. */
-import { spawnSync } from "node:child_process"
+/**
+ * How deploy/haproxy.cfg finds nodes by name and notices clients that have gone, with mocks of the
+ * name server and the nodes.
+ */
+import { execFileSync, spawnSync } from "node:child_process"
 import { createSocket } from "node:dgram"
 import { once } from "node:events"
 import { readFileSync, writeFileSync } from "node:fs"
 import { createServer } from "node:http"
+import { connect } from "node:net"
 import { join } from "node:path"
 import { afterEach, describe, expect, it, onTestFinished } from "vitest"
 import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.js"
@@ -14,18 +18,27 @@ import { SHIPPED } from "./recipes/Haproxy.mjs"
 /** Each of three nodes is asked for three routes. */
 const CHECKS_PER_ROUND = 9
 
-/** The reply to a query of DNS: the address 127.0.0.HOST, or without a host, an unknown name. */
-const replyTo = (query, host) => {
+const IPV6_LOOPBACK = [...Array(15).fill(0), 1]
+
+/**
+ * The reply to a query of DNS: the address 127.0.0.HOST, or without a host, an unknown name. With
+ * `hasIpv6`, the name also has the address ::1, where no node listens.
+ */
+const replyTo = (query, { hasIpv6, host }) => {
   const end = query.indexOf(0, 12) + 5
-  const isAnswered = host !== undefined && query.readUInt16BE(end - 4) === 1
+  const type = query.readUInt16BE(end - 4)
+  const address = type === 1 ? [127, 0, 0, host] : IPV6_LOOPBACK
+  const isAnswered = host !== undefined && (type === 1 || hasIpv6)
   const header = [0x81, host ? 0x80 : 0x83, 0, 1, 0, Number(isAnswered), 0, 0, 0, 0]
-  const answer = isAnswered ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 1, 0, 4, 127, 0, 0, host] : []
+  const answer = isAnswered
+    ? [0xc0, 12, 0, type, 0, 1, 0, 0, 0, 1, 0, address.length, ...address]
+    : []
   return Buffer.from([...query.subarray(0, 2), ...header, ...query.subarray(12, end), ...answer])
 }
 
-const start = async (name, variables) => {
-  const mocks = { host: undefined, queries: 0, checks: { 1: 0, 2: 0 } }
+const start = async (name, variables, records = { host: undefined, hasIpv6: false }) => {
   const [httpPort, port] = await freePorts(2)
+  const mocks = { ...records, port, queries: 0, checks: { 1: 0, 2: 0 } }
   for (const host of [1, 2]) {
     const server = createServer((_, response) => response.end(String(++mocks.checks[host])))
     await once(server.listen(httpPort, `127.0.0.${host}`), "listening")
@@ -33,12 +46,12 @@ const start = async (name, variables) => {
   }
   const dns = createSocket("udp4", (query, from) => {
     mocks.queries += 1
-    dns.send(replyTo(query, mocks.host), from.port, from.address)
+    dns.send(replyTo(query, mocks), from.port, from.address)
   })
   await once(dns.bind(0, "127.0.0.1"), "listening")
   onTestFinished(() => void dns.close())
   const file = join(temporaryFolder(), "haproxy.cfg")
-  const text = readFileSync(SHIPPED, "utf8").replaceAll("7180", httpPort)
+  const text = readFileSync(SHIPPED, "utf8").replaceAll(/7180|6379/g, httpPort)
     .replace("parse-resolv-conf", `nameserver mock 127.0.0.1:${dns.address().port}`)
   writeFileSync(file, text)
   const environment = { N1: name, N2: name, N3: name, BIND: `127.0.0.1:${port}`, ...variables }
@@ -79,4 +92,26 @@ describe.runIf(canRun)("HAProxy with names for the nodes", { timeout: 60_000 }, 
       await mocks.until(() => mocks.checks[host] > CHECKS_PER_ROUND)
     }
   })
+
+  it("takes the IPv4 address of a name that also has an IPv6 address, with FOLLOW_DNS", async () => {
+    const mocks = await start("node.test", { FOLLOW_DNS: "1" }, { host: 1, hasIpv6: true })
+    await mocks.until(() => mocks.checks[1] > CHECKS_PER_ROUND)
+  })
+
+  it.runIf(process.platform === "linux")(
+    "probes a silent client after 300 s, as a node does",
+    async () => {
+      const mocks = await start("ipv4@localhost")
+      await mocks.until(() => mocks.checks[1] > 0)
+      const client = connect(mocks.port, "127.0.0.1")
+      onTestFinished(() => void client.destroy())
+      client.on("error", () => {}).write("GET / HTTP/1.1\r\nHost: node\r\n\r\n")
+      await once(client, "data")
+      const filter = `sport = :${mocks.port} and dport = :${client.localPort}`
+      const minutes = await eventually(async () =>
+        /keepalive,(\d+)min/.exec(execFileSync("ss", ["-tno", filter], { encoding: "utf8" }))?.[1]
+      )
+      expect(Number(minutes)).toBeLessThanOrEqual(5)
+    }
+  )
 })
