@@ -1,8 +1,8 @@
 /**
- * The data folders and the backup of 82c4abb7, whose formats 434ff92e and 1b1a4129 also write. They
- * have scripts on the large keys of database 1, edits of expired strings, writes that were refused
- * in overload, and values of `cachedCalls`. The keys `s:` were written before a snapshot, which n2
- * lacks, and `l:` after it. n3 was killed.
+ * The data folders and the backup of 726266f5. They have requests whose dry runs found nothing to
+ * do, scripts that write by chance, polls of a stream consumer, and values of `cached`. The keys
+ * `s:` were written before the snapshot of n3, and `l:` after it. The snapshot of n1 has all keys,
+ * and n2 has no snapshot. n3 was killed.
  */
 import { afterEach, assert } from "@effect/vitest"
 import { connect } from "../../src/promise/index.js"
@@ -12,48 +12,35 @@ import { testDataOf } from "./ReleasedFolders.js"
 import type { Held } from "./ReleasedFolders.js"
 
 const held: Held = [
-  ["DBSIZE", 23],
+  ["DBSIZE", 19],
   ["GET last", "write"],
   ...["s", "l"].flatMap((part): Held => [
-    // Each of 22 scripts ran just below and just above the work from which it is long. `SCRIPT
-    // KILL` undid the long runs, so the list shows if the work is counted differently.
-    [`LLEN ${part}:around`, 22],
-    // These strings had 17 KiB, and were edited after they had expired, but before their removal.
-    [`MGET ${part}:setbit ${part}:setrange ${part}:bitfield`, ["\x10", "\0\0new", "\x01"]],
-    [`LINDEX ${part}:admitted -1`, "after"]
+    [`GET ${part}:lock`, "holder-0"],
+    [`LRANGE ${part}:done 0 -1`, ["job-1", "job-3", "job-5"]],
+    [`HGETALL ${part}:hash`, ["b", "2"]],
+    [`XPENDING ${part}:stream g`, [1, "1-1", "1-1", [["busy", "1"]]]]
   ]),
-  // The writes between these were refused, and their session went on.
-  ["LRANGE s:admitted 52 53", ["52", "82"]],
-  ["LRANGE l:admitted 45 46", ["45", "80"]],
-  ["PEXPIRETIME l:calls:tagged", 4_071_513_815_466],
-  ["SELECT 1", "OK"],
-  ["DBSIZE", 8],
-  // This string expired after the snapshot, and was then edited like those above.
-  ["GET bits", "\x10"]
+  // Scripts drew these results, and a replay of the log must draw the same ones.
+  ["LLEN s:chance", 19],
+  ["LRANGE l:chance -5 -1", ["48", "50", "53", "54", "58"]],
+  ["SORT_RO s:set ALPHA", ["a", "b", "f"]],
+  ["SORT_RO l:set ALPHA", ["a", "c", "d"]]
 ]
 
 /** What the loader returns, which runs if the cache finds no valid value. */
 const MISS = "miss"
-
-const STORED = {
-  plain: { at: new Date(0), größe: 1n },
-  null: null,
-  tagged: [7],
-  deleted: MISS,
-  invalidated: MISS
-}
 
 const assertCached = async ({ redisPort }: Node): Promise<void> => {
   const at = `127.0.0.1:${redisPort}`
   const cache = await connect({ at, requestTimeout: "1 minute", log: () => {} })
   try {
     for (const part of ["s", "l"]) {
-      const calls = cache.cachedCalls({ prefix: `${part}:calls:`, ttl: 0, ifUnavailable: "fail" })
-      const find = (key: string) => calls.get<unknown>(key, () => MISS)
-      const found = await Promise.all(Object.keys(STORED).map(find))
-      assert.deepStrictEqual(found, Object.values(STORED), part)
-      await cache.invalidateTags([`${part}:shop:7`])
-      assert.strictEqual(await find("tagged"), MISS, part)
+      const load: (id: string) => unknown = () => MISS
+      const rows = cache.cached({ prefix: `${part}:row:`, ttl: 0, load, ifUnavailable: "fail" })
+      assert.deepStrictEqual(await rows.get("kept"), { id: "kept" }, part)
+      assert.strictEqual(await rows.get("invalidated"), MISS, part)
+      await cache.invalidateTags([`${part}:kept`])
+      assert.strictEqual(await rows.get("kept"), MISS, part)
     }
   } finally {
     await cache.close()
@@ -62,4 +49,4 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
 
 afterEach(cleanUp)
 
-testDataOf("82c4abb7", held, assertCached)
+testDataOf("726266f5", held, assertCached)

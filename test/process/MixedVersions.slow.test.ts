@@ -11,7 +11,7 @@ import { eventually } from "./Eventually.js"
 import { Program } from "./Program.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 
-const LAST_RELEASE = "1b1a4129"
+const LAST_RELEASE = "726266f5"
 
 /** The last release that lacks the feature level `Levels.EXAMINED_WORK`. */
 const OLD_WORK_RELEASE = "c4e1350b"

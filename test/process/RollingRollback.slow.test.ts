@@ -5,7 +5,7 @@ import { contentOf, someOfEachType } from "./Contents.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 import { Load } from "./RollingLoad.js"
 
-const LAST_RELEASE = "1b1a4129"
+const LAST_RELEASE = "726266f5"
 const A_WHILE = 30
 
 /** The test starts up to nine processes. */
@@ -49,7 +49,7 @@ it.for(["upgraded", "created"])(
     await load.verify()
     for (const node of cluster.nodes) {
       const client = await node.connect()
-      assert.include(String(await client.send("INFO", "server")), "raftcache_version:0.10.0")
+      assert.include(String(await client.send("INFO", "server")), "raftcache_version:0.11.0")
       await client.send("SELECT", "1")
       assert.deepStrictEqual(await contentOf(client), written, node.id)
     }

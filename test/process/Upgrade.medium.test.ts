@@ -5,4 +5,4 @@ import { testUpgradeFrom } from "./UpgradeWithClients.js"
 
 afterEach(cleanUp)
 
-testUpgradeFrom("1b1a4129", { hasSameLevel: true })
+testUpgradeFrom("726266f5", { hasSameLevel: true })
