@@ -1,7 +1,8 @@
 /**
  * The ways in which a program reaches the cluster, with default options or with the recipes for
  * failover (docs/redis-clients.md). Each gets the scene of Run.mjs, whose `urls` begin with the
- * program's node, and opens a client with the same four methods.
+ * program's node, and opens a client with the same four methods. ioredis and `connect` also have
+ * `command`, which sends any command.
  */
 import { Redis } from "ioredis-6"
 import { createClient, createSentinel } from "redis-6"
@@ -33,6 +34,7 @@ const ioredis = (open, probe) => ({ urls }) => {
     increment: (key) => redis.incr(key),
     get: (key) => redis.get(key),
     ttl: (key) => redis.pttl(key),
+    command: (words) => redis.call(...words),
     subscribe: async (channel, listener) => {
       await redis.on("message", (_, text) => listener(text)).subscribe(channel)
       probing(redis, probe)
@@ -59,6 +61,7 @@ const typed = (open) => async (scene) => {
     increment: (key) => cache.increment(key),
     get: (key) => cache.get(key),
     ttl: (key) => cache.ttl(key),
+    command: (words) => cache.command(words),
     subscribe: async (channel, listener) => {
       const subscription = await cache.messages.channel(channel).subscribe({ onGap: ignore })
       void (async () => {

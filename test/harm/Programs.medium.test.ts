@@ -20,7 +20,17 @@ const DEFECTS = {
   "ignores invalidations": `{ cached: (options) =>
     ({ ...cache.cached(options), invalidate: async () => {} }) }`,
   "grants a lock twice":
-    `{ lease: { ...cache.lease, acquireIfFree: async () => ({ release() {} }) } }`
+    `{ lease: { ...cache.lease, acquireIfFree: async () => ({ release() {} }) } }`,
+  "misses messages": `{ command: (words) =>
+    words[0] === "LPOP" && Math.random() < 0.5 ? Promise.resolve(null) : cache.command(words) }`,
+  "drops replies": `{ command: (words) => cache.command(words).then((reply) =>
+    words[0] === "XREADGROUP" ? null : reply) }`,
+  "adds twice": `{ command: (words) => cache.command(words).then((reply) =>
+    words[0] === "RPUSH" ? cache.command(words) : reply) }`,
+  "ignores NX": `{ command: (words) =>
+    words[0] === "SET" ? Promise.resolve(null) : cache.command(words) }`,
+  "misses a release": `{ command: (words) => cache.command(words).then((reply) =>
+    words[0] === "SET" && reply?.startsWith("other") ? exports.firstHolder ??= reply : reply) }`
 }
 
 const tree = mkdtempSync(join(tmpdir(), "raftcache-defects-"))
@@ -74,7 +84,14 @@ it.each(
     ["subscriber", "drops messages", ["lost messages"]],
     ["cached", "none", []],
     ["cached", "ignores invalidations", ["wrong values"]],
-    ["lock", "grants a lock twice", ["wrong values"]]
+    ["lock", "grants a lock twice", ["wrong values"]],
+    ["script poller", "none", []],
+    ["list poller", "misses messages", ["wrong values"]],
+    ["stream poller", "drops replies", ["lost messages"]],
+    ["list poller", "adds twice", ["repeated effects"]],
+    ["lock waiter", "none", []],
+    ["lock waiter", "ignores NX", ["wrong values"]],
+    ["lock waiter", "misses a release", ["wrong values"]]
   ] as const
 )("the %s, with the defect \"%s\", reports %j", async (program, defect, harms) => {
   const figures = await run("follower: frozen 0.2 s", `connect: ${program}`, defect)

@@ -73,6 +73,110 @@ const subscriber = (open) => async ({ beside, other, run, tally }) => {
   }
 }
 
+const POP_FIRST = `local first = redis.call("ZRANGE", KEYS[1], 0, 0)[1]
+  if first then redis.call("ZREM", KEYS[1], first) end
+  return first`
+
+/** The commands of each kind of queue. `messageOf` finds the message in the reply to a poll. */
+const QUEUES = {
+  list: { add: (text) => ["RPUSH", "queue", text], poll: ["LPOP", "queue"] },
+  script: { add: (text) => ["ZADD", "queue", text, text], poll: ["EVAL", POP_FIRST, "1", "queue"] },
+  stream: {
+    create: ["XGROUP", "CREATE", "queue", "workers", "$", "MKSTREAM"],
+    add: (text) => ["XADD", "queue", "*", "text", text],
+    poll: ["XREADGROUP", "GROUP", "workers", "one", "COUNT", "1", "NOACK", "STREAMS", "queue", ">"],
+    messageOf: (reply) => reply.flat(Infinity).at(-1)
+  }
+}
+
+/**
+ * A worker whose polls mostly find nothing. An empty reply is a wrong value if a message was
+ * confirmed before that poll began, and was still in the queue after it had ended.
+ */
+const poller = ({ add, create, messageOf = String, poll }) =>
+(open) =>
+async (
+  { beside, other, run, tally }
+) => {
+  // The number of an event gives its order, which the clocks of two machines would not.
+  let events = 0
+  const [confirmedAt, emptyPolls, received] = [new Map(), [], []]
+  const take = async (client) => {
+    const began = ++events
+    const reply = await client.command(poll)
+    if (reply === null) emptyPolls.push({ began, ended: ++events })
+    else received.push({ began, text: messageOf(reply) })
+    return reply !== null
+  }
+  if (create) await other.command(create)
+  await run(async (scene) => {
+    const client = await open(scene)
+    await client.get("ready")
+    tally.every(CALL_MILLIS, () => tally.call(() => take(client)))
+  })
+  beside(2 * WRITE_MILLIS, async (number) => {
+    await other.command(add(`${number}`))
+    confirmedAt.set(`${number}`, ++events)
+  })
+  return async () => {
+    // A message that is still in the queue is not lost.
+    await settle(async () => !await take(other))
+    const texts = new Set(received.map(({ text }) => text))
+    const hasMissed = (empty) =>
+      received.some(({ began, text }) => confirmedAt.get(text) < empty.began && empty.ended < began)
+    tally.add("wrong values", emptyPolls.filter(hasMissed).length)
+    tally.add("lost messages", [...confirmedAt.keys()].filter((text) => !texts.has(text)).length)
+    tally.add("repeated effects", received.length - texts.size)
+  }
+}
+
+const LOCK_MILLIS = 5_000
+const HOLD_MILLIS = 700
+const UNLOCK = `return redis.call("GET", KEYS[1]) == ARGV[1] and redis.call("DEL", KEYS[1])`
+
+/**
+ * Two processes try to take a lock with `SET NX`, and mostly find it taken. Two holders at once are
+ * a wrong value, and so is a refusal that names a holder who had released the lock before.
+ */
+const lockWaiter = (open) => async ({ beside, other, run, tally }) => {
+  let holders = 0
+  // Only the tokens of `other`: a Redis client can repeat its `SET`, even after the release.
+  const released = new Set()
+  /** Resolves to whether it has held the lock and sent its release. */
+  const attempt = async (send, token) => {
+    const [began, releasedBefore] = [Date.now(), new Set(released)]
+    const holder = await send(["SET", "lock", token, "NX", "GET", "PX", `${LOCK_MILLIS}`])
+    tally.add("wrong values", releasedBefore.has(holder))
+    if (holder !== null && holder !== token) return false
+    // After a late reply, the lock could expire while it is held.
+    if (Date.now() - began < LOCK_MILLIS / 2) {
+      tally.add("wrong values", ++holders > 1)
+      await sleep(HOLD_MILLIS)
+      holders--
+    }
+    await send(["EVAL", UNLOCK, "1", "lock", token])
+    return true
+  }
+  await run(async (scene) => {
+    const client = await open(scene)
+    await client.get("ready")
+    const send = async (words) => (await tally.call(() => client.command(words)))?.value
+    tally.every(CALL_MILLIS, (number) => attempt(send, `own:${number}`))
+  })
+  beside(WRITE_MILLIS, async (number) => {
+    const token = `other:${number}`
+    if (await attempt((words) => other.command(words), token)) released.add(token)
+  })
+}
+
+/** Programs whose requests mostly change nothing (docs/adr/0057-dry-runs.md). */
+const WAITERS = {
+  ...Object.fromEntries(
+    Object.entries(QUEUES).map(([kind, queue]) => [`${kind} poller`, poller(queue)])
+  ),
+  "lock waiter": lockWaiter
+}
+
 /** Only these programs need the packages of this folder. A run cannot load modules. */
 const loadBullMq = () => createRequire(import.meta.url)("bullmq")
 
@@ -199,6 +303,13 @@ export const PROGRAMS = {
         `${client}: ${name}`,
         Object.assign(program(open), { isEmbedded: client === EMBEDDED })
       ])
+    )
+  ),
+  ...Object.fromEntries(
+    ["ioredis", "connect"].flatMap((client) =>
+      Object.entries(WAITERS).map((
+        [name, program]
+      ) => [`${client}: ${name}`, program(CLIENTS[client])])
     )
   ),
   "BullMQ": bullMq((urls) => addressesOf(urls)[0]),
