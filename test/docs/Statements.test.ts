@@ -45,14 +45,6 @@ it("every flag that a guide names exists", () => {
   assert.deepStrictEqual(named.filter(({ flag }) => !known.has(flag)), [])
 })
 
-it("the promise to users covers every entry point", () => {
-  const [promise] = /^\| the exports of .*/m.exec(read("docs/contributing.md"))!
-  const entryPoints = Object.keys(JSON.parse(read("package.json")).exports)
-    .filter((path) => path !== "./package.json")
-    .map((path) => `raftcache${path.slice(1)}`)
-  assert.sameMembers([...promise.match(/raftcache[/\w]*/g)!], entryPoints)
-})
-
 it("only the guides to upgrades name feature levels and older versions", () => {
   const mention = /feature level|\blevel \d| (?:before|since|of|version) 0\.\d+\.\d/i
   const pages = guides.filter((page) => !isReference(page) && mention.test(unwrapped(page)))

@@ -21,7 +21,7 @@ const run = (command: string, words: ReadonlyArray<string>, cwd: string): string
  * Returns a temporary folder with the files of the commit. A checkout without the commit skips the
  * test, except in CI: there nobody would notice.
  */
-export const checkOut = (context: TestContext, commit: string): string => {
+const checkOut = (context: TestContext, commit: string): string => {
   const folder = temporaryFolder()
   const archive = join(folder, "source.tar")
   const why = run("git", ["archive", "--output", archive, commit], ROOT) ??
