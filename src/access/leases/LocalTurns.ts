@@ -9,6 +9,8 @@ import type { Key } from "../../contract/Key.js"
 export interface Turn {
   /** Succeeds when it is this caller's turn, or earlier with a result that `share` has passed. */
   readonly begins: Effect.Effect<string | undefined>
+  /** The result that `share` has passed, also if that was after the turn had begun. */
+  readonly shared: () => string | undefined
   /** Lets the next caller proceed. A second call does nothing. */
   readonly leave: () => void
 }
@@ -16,6 +18,7 @@ export interface Turn {
 interface Caller {
   readonly arrival: number
   readonly begins: Deferred.Deferred<string | undefined>
+  shared?: string
 }
 
 export class LocalTurns {
@@ -45,7 +48,7 @@ export class LocalTurns {
   /** Ends the wait of all callers whose arrival is at most `upTo`, and gives them the result. */
   share(key: Key, upTo: number, result: string): void {
     for (const caller of this.#queues.get(key) ?? []) {
-      if (caller.arrival <= upTo) begin(caller, result)
+      if (caller.arrival <= upTo) begin(caller, caller.shared = result)
     }
   }
 
@@ -67,7 +70,7 @@ export class LocalTurns {
       if (next === undefined) this.#queues.delete(key)
       else begin(next)
     }
-    return { begins: Deferred.await(caller.begins), leave }
+    return { begins: Deferred.await(caller.begins), shared: () => caller.shared, leave }
   }
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Option, TestClock } from "effect"
+import { Deferred, Effect, Fiber, FiberId, Option, TestClock } from "effect"
 import type { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
 import type { Refusal } from "../../../src/access/leases/LeaseRequest.js"
 import { SharedComputations } from "../../../src/access/leases/SharedComputations.js"
@@ -55,3 +55,30 @@ describe("callers of one key", () => {
       expect(yield* (yield* callers(true, 15))(30)).toEqual(["stored"])
     }))
 })
+
+it.scoped("a caller that is overdue takes a result that has expired before it could look", () =>
+  Effect.gen(function*() {
+    const grants: Array<Deferred.Deferred<number, Refusal>> = []
+    const take = () => {
+      grants.push(Deferred.unsafeMake(FiberId.none))
+      return { granted: grants.at(-1) }
+    }
+    const keeper = { take, release: () => {} } as unknown as LeaseKeeper
+    const computations = new SharedComputations(keeper, yield* Effect.scope, new Refreshes())
+    let count = 0
+    const work: Work<string, never, never> = {
+      key: "k" as Key,
+      maxWaitMillis: 50,
+      decode: String,
+      compute: () =>
+        Effect.delay(Effect.sync(() => ({ value: `${++count}`, text: `${count}` })), 100),
+      look: () => Effect.succeedNone
+    }
+    const all = yield* Effect.forkAll([computations.get(work), computations.get(work)])
+    for (const at of [0, 1]) {
+      yield* TestClock.adjust(1)
+      yield* Deferred.succeed(grants[at]!, at)
+      yield* TestClock.adjust(200)
+    }
+    expect(yield* Fiber.join(all)).toEqual(["1", "1"])
+  }))
