@@ -15,7 +15,9 @@ const ofDisk = (read: (disk: StatsFs) => number | undefined) => ({ folder }: Sou
   return space && read(space)
 }
 
-const diskBytes = (blocks: "bavail" | "blocks") => ofDisk((disk) => disk[blocks] * disk.bsize)
+/** Blocks are counted in units of `frsize`, which older versions of Node.js do not report. */
+const diskBytes = (blocks: "bavail" | "blocks") =>
+  ofDisk((disk: StatsFs & { frsize?: number }) => disk[blocks] * (disk.frsize || disk.bsize))
 
 /** A file system without a fixed number of inodes, such as Btrfs, reports 0 of 0. */
 const diskInodes = (count: "ffree" | "files") =>
