@@ -7,6 +7,7 @@ import * as SlowFollowers from "../node/checks/SlowFollowers.js"
 import * as SlowLeader from "../node/checks/SlowLeader.js"
 import { Node } from "../node/Node.js"
 import type { Status } from "../node/Node.js"
+import { lastKnown } from "./StartProgress.js"
 import { VERSION } from "./Version.js"
 
 const POLL_MILLIS = 500
@@ -121,12 +122,14 @@ export const layerOf = (
       yield* Effect.fork(reportDefect(node))
       const logged = new Map<Alarm, string>()
       const firstPolls = new Map<Alarm, number>()
-      let fullPoll = -Infinity
+      let [fullPoll, goal, isFull] = [-Infinity, Infinity, false]
       for (let poll = 1;; poll++) {
         yield* Effect.sleep(POLL_MILLIS)
         const status = node.status()
-        if (store.isFull) fullPoll = poll
-        const isFull = (poll - fullPoll) * POLL_MILLIS < FULL_MILLIS
+        // A node that lacks what it knew of one poll ago may be passing through an old state.
+        if (store.isFull && (isFull || status.appliedIndex >= goal)) fullPoll = poll
+        goal = status.leader === undefined ? Infinity : lastKnown(node)
+        isFull = (poll - fullPoll) * POLL_MILLIS < FULL_MILLIS
         if (node.meters !== undefined) node.meters.wasFullLately = isFull
         for (const alarm of alarms) {
           const message = alarm.find(status, { isFull, timeMillis: store.timeMillis })

@@ -9,7 +9,7 @@ import { monotonicNow } from "../service/MonotonicTime.js"
 export const INTERVAL_MILLIS = 10_000
 
 /** The last entry that the node knows of. It may not have received that entry yet. */
-const lastKnown = ({ leaderCommit, state }: Node["Type"]): number => {
+export const lastKnown = ({ leaderCommit, state }: Node["Type"]): number => {
   const { log, snapshots: { incoming } } = state()
   return Math.max(log.last, leaderCommit?.() ?? 0, incoming?.snapshot.id.index ?? 0)
 }

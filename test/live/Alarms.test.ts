@@ -4,9 +4,10 @@ import * as Alarms from "../../src/live/Alarms.js"
 import { Node } from "../../src/node/Node.js"
 
 /** The log of a node that reports these statuses, and then nothing unusual. */
-const logOf = (statuses: Array<object>, isFull = () => false) =>
+const logOf = (statuses: Array<object>, isFull = () => false, meters = {}) =>
   Effect.gen(function*() {
-    const status = () => statuses.shift() ?? {}
+    const status = () => ({ leader: "n1", appliedIndex: 9, ...statuses.shift() })
+    const state = () => ({ log: { last: 9 }, snapshots: {} })
     const lines: Array<string> = []
     const logger = Logger.make(({ logLevel, message }) =>
       lines.push(`${logLevel.label} ${message}`)
@@ -17,7 +18,7 @@ const logOf = (statuses: Array<object>, isFull = () => false) =>
         return isFull()
       }
     })).pipe(
-      Effect.provideService(Node, { status, stopped: Effect.never } as never),
+      Effect.provideService(Node, { meters, state, status, stopped: Effect.never } as never),
       Effect.provide(Logger.replace(Logger.defaultLogger, logger))
     )
     yield* TestClock.adjust("2 minutes")
@@ -74,3 +75,24 @@ describe("an operator is needed", () => {
       assert.strictEqual(yield* levelsOf([], () => true), "ERROR")
     }))
 })
+
+it.scoped.each(
+  [
+    ["is replayed", { appliedIndex: 5 }, false],
+    ["may be outdated, because there is no leader", { leader: undefined }, false],
+    ["is current", {}, true]
+  ] as const
+)(
+  "out of memory counts only the current state: one that %s",
+  ([, status, isReported]) =>
+    Effect.gen(function*() {
+      const reported = new Set<boolean>()
+      let polls = 0
+      yield* logOf(Array(4).fill(status), () => polls++ < 4, {
+        set wasFullLately(value: boolean) {
+          reported.add(value)
+        }
+      })
+      assert.strictEqual(reported.has(true), isReported)
+    })
+)
