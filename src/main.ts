@@ -1,8 +1,10 @@
 /**
  * The `raftcache` program. Help and version are printed here, before the commands are loaded.
  */
-import { closeSync } from "node:fs"
+import { closeSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
+import { Duplex } from "node:stream"
+import type { Writable } from "node:stream"
 import { isatty } from "node:tty"
 import * as Version from "./live/Version.js"
 
@@ -19,17 +21,35 @@ const asksForVersion = asks("--version", "-v")
 const dropMessage = (): void => {}
 
 /**
- * Exits without a message when the reader of a result has gone, as in `raftcache sim | head`. Other
- * programs are ended by SIGPIPE then, but Node.js ignores that signal.
+ * Exits when a result cannot be written. There is no message if its reader has gone, as in
+ * `raftcache sim | head`. Other programs are ended by SIGPIPE then, but Node.js ignores it.
  */
-const exitIfClosed = (error: NodeJS.ErrnoException): void => {
-  if (error.code !== "EPIPE") throw error
-  process.exit(OUTPUT_CLOSED)
+const exitForOutput = ({ code, message }: NodeJS.ErrnoException): void => {
+  if (code === "EPIPE") process.exit(OUTPUT_CLOSED)
+  process.stderr.write(
+    `raftcache: the standard output cannot be written (${message}), so the output is incomplete. ` +
+      "Free space, or redirect it elsewhere. A command that changes data may have taken effect\n"
+  )
+  process.exit(1)
+}
+
+// Node.js ignores a partial write to a file, as on a full disk. `writeFileSync` writes the rest.
+// Pipes, sockets and terminals are duplex streams, which do so themselves.
+const output: Writable = process.stdout
+if (!(output instanceof Duplex)) {
+  output._write = (bytes: Uint8Array, _, done): void => {
+    try {
+      writeFileSync(1, bytes)
+    } catch (error) {
+      return done(error as Error)
+    }
+    done()
+  }
 }
 
 // The output of `dev` is a log, too. A node prints nothing there.
 const isOutputLog = argv[0] === "dev" && !asksForHelp && !asksForVersion
-process.stdout.on("error", isOutputLog ? dropMessage : exitIfClosed)
+process.stdout.on("error", isOutputLog ? dropMessage : exitForOutput)
 process.stderr.on("error", dropMessage)
 
 // At its exit, Node.js restores the mode of each open terminal, and aborts if the terminal is gone.
