@@ -104,5 +104,5 @@ export const run = (argv: ReadonlyArray<string>) =>
         NodeReports.serving(node, `${tls.server ? "rediss" : "redis"}://${bound}`)
       )
       return yield* node.stopped
-    }).pipe(NodeReports.untilStopped, Logs.ofNode(id))
+    }).pipe(NodeReports.untilStopped, Logs.ofNode(id), NodeFolder.failIfReplaced(data))
   })

@@ -2,14 +2,32 @@
  * Keeps a node from beginning an empty cluster beside its data in silence, as when a service is
  * given the parent of the folder with which the node was started by hand.
  */
-import { Effect } from "effect"
+import { Cause, Effect } from "effect"
 import { readdir } from "node:fs/promises"
 import * as Path from "node:path"
 import * as FolderReader from "../live/FolderReader.js"
 import * as DataFolder from "../node/log/DataFolder.js"
+import * as ReplacedMark from "../node/log/ReplacedMark.js"
+import { CommandError } from "./CommandError.js"
 
 export const hasData = (folder: string): Effect.Effect<boolean> =>
   FolderReader.holds(folder, DataFolder.FILE)
+
+const isMarked = (folder: string): Effect.Effect<boolean> =>
+  FolderReader.holds(folder, ReplacedMark.FILE)
+
+/** A shutdown that has found the folder replaced must not end with exit code 0. */
+export const failIfReplaced =
+  (folder: string) =>
+  <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | CommandError, R> =>
+    Effect.uninterruptibleMask((restore) =>
+      Effect.tapErrorCause(restore(node), (cause) => {
+        const message = `${folder} was replaced while the node ran. Put the original folder back`
+        return Cause.isInterruptedOnly(cause)
+          ? Effect.whenEffect(new CommandError({ message }), isMarked(folder))
+          : Effect.void
+      })
+    )
 
 /** The data folder for `--data given`: itself, or its subfolder `id` if only that has data. */
 export const choose = (given: string, id: string): Effect.Effect<string> =>
@@ -25,6 +43,7 @@ export const choose = (given: string, id: string): Effect.Effect<string> =>
       return used
     }
     if (hasOwn) return given
+    if (yield* isMarked(named)) return named
     const names = yield* Effect.promise(() => readdir(given).catch(() => []))
     const nearby = [Path.join(given, ".."), ...names.map((name) => Path.join(given, name))]
     for (const folder of yield* Effect.filter(nearby, hasData)) {

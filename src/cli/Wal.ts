@@ -25,6 +25,9 @@ const WHILE_RUNNING =
   `it: "raftcache backup" at this node makes it check and repair its files. Then verify ` +
   "again"
 
+const UNKNOWN_LOCK = "the folder has a lock of another user, so this command assumes that its " +
+  "node runs. Run it as that user to find out"
+
 export const run = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<void, Flags.UsageError | WalError> =>
@@ -54,7 +57,9 @@ export const run = (
       ? undefined
       : { from: from ?? 1, to: to ?? Number.MAX_SAFE_INTEGER }
     const listing = WalText.makeListing(range, action === "inspect" ? lines : 0)
-    const isRunning = yield* Effect.mapError(FolderLock.isHeld(folder), unreadable(folder))
+    const lock = yield* Effect.mapError(FolderLock.stateOf(folder), unreadable(folder))
+    if (lock === "Unknown") yield* Effect.logWarning(UNKNOWN_LOCK)
+    const isRunning = lock !== "Free"
     const survey = yield* LogSurvey.make(listing.visit).pipe(
       Effect.provide(FolderReader.layer(folder)),
       Effect.mapError(unreadable(folder))
@@ -62,7 +67,8 @@ export const run = (
     const report = { location: folder, isRunning, survey, listing }
     const describe = action === "inspect" ? WalText.inspect : WalText.verify
     const text = json ? WalText.json(action, report) : describe(report)
-    yield* Effect.sync(() => void process.stdout.write(text))
+    // An error ends the process, which would cut off what a slow pipe has not taken yet.
+    yield* WalReplay.write(text)
     if (Either.isLeft(survey.outcome)) {
       const { message, reason } = survey.outcome.left
       return yield* new WalError({

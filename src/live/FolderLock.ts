@@ -38,8 +38,8 @@ const PATH_BYTES_MAX = 100
 const NO_SOCKETS = ["ENOTSUP", "EOPNOTSUPP", "EPERM", "EINVAL", "EIO", "ENOSYS", "ENODEV", "ENXIO"]
 
 /**
- * Locks the folder until the scope closes. Fails with `Locked` while another process holds it, and
- * with `Unlockable` if the folder cannot be locked at all.
+ * Locks the folder until the scope closes. Fails with `Locked` while another process holds it,
+ * with `ForeignLock` if that is unknown, and with `Unlockable` if the folder cannot be locked.
  */
 export const acquire = (folder: string): Effect.Effect<void, DiskError, Scope.Scope> =>
   Effect.gen(function*() {
@@ -107,13 +107,15 @@ const acquireSocket = (folder: string): Effect.Effect<void, DiskError, Scope.Sco
       }
     }
     for (const other of yield* attempt(folder, () => otherSockets(location, own))) {
-      if (yield* isAlive(other)) return yield* locked(folder, `its lock ${other} is held`)
+      const code = yield* connect(other)
+      if (code === "EACCES") return yield* locked(folder, other, "ForeignLock")
+      if (!isDead(code)) return yield* locked(folder, `its lock ${other} is held`)
       yield* removeSocket(folder, other)
     }
   })
 
-const locked = (folder: string, why: string): DiskError =>
-  new DiskError({ operation: "open", file: folder, reason: "Locked", cause: new Error(why) })
+const locked = (folder: string, why: string, reason: DiskError["reason"] = "Locked"): DiskError =>
+  new DiskError({ operation: "open", file: folder, reason, cause: new Error(why) })
 
 const areSocketsUnsupported = (
   { isOutsideFolder }: SocketLocation,
@@ -181,10 +183,6 @@ const inside = (folder: string): Effect.Effect<ReadonlyArray<string>, never, Sco
     ),
     Effect.orElseSucceed(() => [])
   )
-
-/** Whether a process may have locked the folder. */
-export const isHeld = (folder: string): Effect.Effect<boolean, DiskError> =>
-  Effect.map(stateOf(folder), (state) => state !== "Free")
 
 /** Where the sockets of a folder are, and the prefix of their names. */
 interface SocketLocation {
@@ -265,9 +263,11 @@ const listen = (folder: string, path: string): Effect.Effect<Net.Server, DiskErr
 const stopListening = (server: Net.Server): Effect.Effect<void> =>
   Effect.async((resume) => void server.close(() => resume(Effect.void)))
 
+const isDead = (code: string | undefined): boolean => code === "ECONNREFUSED" || code === "ENOENT"
+
 /** A socket counts as alive unless the error shows that its process is dead. */
 const isAlive = (path: string): Effect.Effect<boolean> =>
-  Effect.map(connect(path), (code) => code !== "ECONNREFUSED" && code !== "ENOENT")
+  Effect.map(connect(path), (code) => !isDead(code))
 
 /**
  * Connects to the socket. Returns undefined if it accepts the connection, otherwise the error code.

@@ -23,6 +23,7 @@ import * as DiskThread from "./DiskThread.js"
 import * as FolderLock from "./FolderLock.js"
 import { LateSync, ofFolders } from "./LateSync.js"
 import * as LostFile from "./LostFile.js"
+import { FOLDER_MODE } from "./LostFile.js"
 import * as SystemError from "./SystemError.js"
 
 /**
@@ -49,8 +50,8 @@ export const layerStorage = (
     )
   )
 
-const { O_APPEND, O_CREAT, O_WRONLY } = FileSystem.constants
-const CREATING = O_WRONLY | O_APPEND | O_CREAT
+const { O_APPEND, O_CREAT, O_RDWR } = FileSystem.constants
+const CREATING = O_RDWR | O_APPEND | O_CREAT
 
 const make = (
   folder: string,
@@ -68,7 +69,8 @@ const make = (
     const late = new LateSync(folder)
     ofFolders.set(folder, late)
     yield* Effect.addFinalizer(() => Effect.sync(() => ofFolders.delete(folder)))
-    const { onHandle, release } = yield* makeHandles(folder, log, late)
+    const watch = new LostFile.Watch(folder)
+    const { change, onHandle } = yield* makeHandles(folder, log, late, watch)
     const pathOf = (file: string) => Path.join(folder, file)
     const read = (file: string) =>
       attempt<Uint8Array>(
@@ -79,7 +81,7 @@ const make = (
     const append: Append = (file, bytes, done) =>
       onHandle(file, done, (open) => appendTo(open, bytes, late, done), CREATING)
     const sync = (file: string, done: Done<void>): void =>
-      onHandle(file, done, (open) => syncFile(open, late, done))
+      onHandle(file, done, (open) => syncFile(open, late, watch, done))
     return Disk.of({
       location: folder,
       bootId: readBootId(),
@@ -100,20 +102,10 @@ const make = (
       ...makeAppends(append, sync),
       // By its path, because Windows cannot truncate a file through a handle for appending.
       truncate: (file, size) =>
-        Effect.zipRight(
-          release(file),
-          attempt<void>("truncate", file, (done) => FileSystem.truncate(pathOf(file), size, done))
-        ),
+        change("truncate", [file], (done) => FileSystem.truncate(pathOf(file), size, done)),
       rename: (from, to) =>
-        Effect.zipRight(
-          Effect.zipRight(release(from), release(to)),
-          attempt<void>("rename", from, (done) => BusyFile.rename(pathOf(from), pathOf(to), done))
-        ),
-      remove: (file) =>
-        Effect.zipRight(
-          release(file),
-          attempt<void>("remove", file, (done) => BusyFile.remove(pathOf(file), done))
-        ),
+        change("rename", [from, to], (done) => BusyFile.rename(pathOf(from), pathOf(to), done)),
+      remove: (file) => change("remove", [file], (done) => BusyFile.remove(pathOf(file), done)),
       syncDirectory
     })
   })
@@ -166,12 +158,17 @@ interface OpenFile extends LostFile.OpenFile {
   readonly isSegment: boolean
 }
 
-const syncFile = (open: OpenFile, late: LateSync, done: Done<void>): void => {
+const syncFile = (
+  open: OpenFile,
+  late: LateSync,
+  watch: LostFile.Watch,
+  done: Done<void>
+): void => {
   // The syncs of other files wait in the pool, where an application can delay them.
   if (open.isSegment) late.began()
   open.calls.fdatasync(open.handle, (error) => {
     if (open.isSegment) late.ended()
-    done(error ?? LostFile.errorOf(open))
+    done(error ?? watch.errorOf(open))
   })
 }
 
@@ -186,38 +183,60 @@ const appendTo = (open: OpenFile, bytes: Uint8Array, late: LateSync, done: Done<
   else appended(copyAll(open.handle, bytes))
 }
 
-/** An idle node has no sync that would find a lost file, and its next start cannot notice it. */
-const reportLoss = (folder: string, open: ReadonlyMap<string, OpenFile>): Effect.Effect<void> => {
-  const [file] = [...open].find(([, each]) => LostFile.isReplaced(each)) ?? []
-  if (file === undefined) return Effect.void
-  const error = SystemError.toDisk("sync", file, LostFile.replaced())
-  return Effect.logError(StorageFailure.fromDisk(folder)(error).message)
+const openFile = (
+  path: string,
+  flags: number,
+  log: DiskThread.Calls,
+  watch: LostFile.Watch
+): OpenFile => {
+  // A snapshot or a segment in a copy would be missing from the original folder.
+  if (watch.check()) throw watch.loss
+  const handle = FileSystem.openSync(path, flags)
+  const isSegment = Segment.sequenceOf(Path.basename(path)) !== undefined
+  const calls = isSegment ? log : DiskThread.pool
+  const writtenBytes = FileSystem.fstatSync(handle).size
+  const open = { handle, path, calls, isSegment, writtenBytes }
+  // The folder may have been replaced between the first check and the opening.
+  if (!watch.check() && isSegment && path > (watch.lastSegment?.path ?? "")) {
+    watch.lastSegment = open
+  }
+  return open
 }
 
+const IDLE_CHECK_MILLIS = 1_000
+
+/** An idle node has no sync that would find a replaced folder, and it may be killed at any time. */
+const reportLoss = (
+  folder: string,
+  late: LateSync,
+  watch: LostFile.Watch
+): Effect.Effect<void, never, Scope.Scope> =>
+  Effect.gen(function*() {
+    const report = (loss: Error | null): Effect.Effect<void> =>
+      loss === null ? Effect.void : Effect.logError(
+        StorageFailure.fromDisk(folder)(SystemError.toDisk("sync", "the log", loss)).message
+      )
+    yield* Effect.addFinalizer(() => report(watch.inspect()))
+    yield* Effect.forkScoped(Effect.interruptible(Effect.gen(function*() {
+      do yield* Effect.sleep(IDLE_CHECK_MILLIS)
+      while (late.isLate || watch.check() === null)
+      yield* report(watch.loss)
+    })))
+  })
+
 /** The open files of the folder, by name. They are closed with the scope. */
-const makeHandles = (folder: string, log: DiskThread.Calls, late: LateSync) =>
+const makeHandles = (
+  folder: string,
+  log: DiskThread.Calls,
+  late: LateSync,
+  watch: LostFile.Watch
+) =>
   Effect.gen(function*() {
     const handles = yield* Effect.acquireRelease(
       Effect.sync(() => new Map<string, OpenFile>()),
-      (open) =>
-        Effect.zipRight(
-          reportLoss(folder, open),
-          Effect.forEach(open.values(), ({ handle }) => close(handle), { discard: true })
-        )
+      (open) => Effect.forEach(open.values(), ({ handle }) => close(handle), { discard: true })
     )
-
-    let lastSegment = ""
-    const openFile = (file: string, flags: number): OpenFile => {
-      // A snapshot or a segment in a copy would be missing from the original folder.
-      const last = handles.get(lastSegment)
-      if (last !== undefined && LostFile.isReplaced(last)) throw LostFile.replaced()
-      const path = Path.join(folder, file)
-      const handle = FileSystem.openSync(path, flags)
-      const isSegment = Segment.sequenceOf(file) !== undefined
-      if (isSegment) lastSegment = file
-      const calls = isSegment ? log : DiskThread.pool
-      return { handle, path, calls, isSegment, writtenBytes: FileSystem.fstatSync(handle).size }
-    }
+    yield* reportLoss(folder, late, watch)
 
     /**
      * Runs `run` on the open file, which is first opened for appending if it is not open yet. All
@@ -228,33 +247,46 @@ const makeHandles = (folder: string, log: DiskThread.Calls, late: LateSync) =>
       file: string,
       done: Done<void>,
       run: (open: OpenFile) => void,
-      flags = O_WRONLY | O_APPEND
+      flags = O_RDWR | O_APPEND
     ): void => {
       let open = handles.get(file)
       if (open === undefined && late.isLate) {
         return late.whenNotLate(() => onHandle(file, done, run, flags))
       }
       try {
-        open ??= openFile(file, flags)
+        open ??= openFile(Path.join(folder, file), flags, log, watch)
       } catch (error) {
         return done(error as Error)
       }
       handles.set(file, open)
-      run(open)
+      if (watch.loss) done(watch.loss)
+      else run(open)
     }
 
     const release = (file: string) =>
       Effect.suspend(() => {
         const open = handles.get(file)
         handles.delete(file)
+        if (open === watch.lastSegment) watch.lastSegment = undefined
         return open === undefined ? Effect.void : close(open.handle)
       })
 
-    return { onHandle, release }
-  })
+    /**
+     * Closes the files, and changes them by their paths. The second check keeps the log from
+     * relying on a change that was made in a replacement of the folder.
+     */
+    const change = (
+      operation: Operation,
+      files: readonly [string, ...Array<string>],
+      run: (done: Done<void>) => void
+    ): Effect.Effect<void, DiskError> => {
+      const step = (run: (done: Done<void>) => void) => attempt(operation, files[0], run)
+      const check = step((done) => late.whenNotLate(() => done(watch.check())))
+      return Effect.all([check, ...files.map(release), step(run), check], { discard: true })
+    }
 
-/** The log and the snapshots have all keys and values in plain text. */
-const FOLDER_MODE = 0o700
+    return { change, onHandle }
+  })
 
 /**
  * Creates the folder durably. A folder is durable once its parent is synced, so the parents of all

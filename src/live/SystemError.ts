@@ -4,6 +4,9 @@ import { statfsSync } from "node:fs"
 import { dirname } from "node:path"
 import { DiskError } from "../service/Disk.js"
 
+/** The code of an error of LostFile.ts. The system has none for it. */
+export const REPLACED = "ERR_REPLACED"
+
 export const codeOf = (cause: unknown): string | undefined =>
   Predicate.hasProperty(cause, "code") && typeof cause.code === "string" ? cause.code : undefined
 
@@ -33,6 +36,8 @@ const reasonOf = (code: string | undefined): DiskError["reason"] => {
   switch (code) {
     case "ENOENT":
       return "NotFound"
+    case REPLACED:
+      return "Replaced"
     case "ENOTDIR":
     case "EEXIST":
       return "NotFolder"

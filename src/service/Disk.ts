@@ -20,20 +20,24 @@ export class DiskError extends Data.TaggedError("DiskError")<{
   /** The file's name within the folder, or the folder. */
   readonly file: string
   /**
+   * - `Replaced`: the path leads to another folder or file than the one that was written.
    * - `NoSpace`: the disk or a quota is full.
    * - `NoInodes`: the disk has space, but can hold no further file.
    * - `ReadOnly`: the folder is read-only, or permissions are missing.
    * - `Locked`: another process uses the folder.
+   * - `ForeignLock`: this user may not test whether the process that has locked the folder runs.
    * - `Unlockable`: the folder cannot be locked against other processes.
    */
   readonly reason:
     | "NotFound"
+    | "Replaced"
     | "NotFolder"
     | "NoSpace"
     | "NoInodes"
     | "ReadOnly"
     | "TooManyFiles"
     | "Locked"
+    | "ForeignLock"
     | "Unlockable"
     | "Failed"
   readonly cause: unknown

@@ -9,6 +9,7 @@ import { Disk } from "../../src/service/Disk.js"
 import { temporaryFolder } from "./TemporaryFolder.js"
 
 const { copyFileSync, renameSync } = FileSystem
+const SEGMENT = "000000000001.log"
 const BYTE = new Uint8Array(1)
 const REPLACED = /was replaced by a copy .* Do not start it from the copy/
 
@@ -39,18 +40,18 @@ const report = (ofPath: Change, ofHandle: Change = () => ({})) => {
 const after = (change: (path: string, copy: string) => void, laterBytes = 1, nextBytes = 1) =>
   Effect.gen(function*() {
     const folder = yield* temporaryFolder
-    const [path, copy] = [join(folder, "a"), join(folder, "copy")]
+    const [path, copy] = [join(folder, SEGMENT), join(folder, "copy")]
     const logged: Array<string> = []
     const logger = Logger.make(({ message }) => logged.push(String(message)))
     const error = yield* Effect.gen(function*() {
       const disk = yield* Disk
-      yield* disk.append("a", BYTE)
+      yield* disk.append(SEGMENT, BYTE)
       copyFileSync(path, copy)
-      yield* disk.append("a", new Uint8Array(laterBytes))
-      yield* disk.sync("a")
+      yield* disk.append(SEGMENT, new Uint8Array(laterBytes))
+      yield* disk.sync(SEGMENT)
       change(path, copy)
-      yield* disk.append("a", new Uint8Array(nextBytes))
-      yield* disk.sync("a")
+      yield* disk.append(SEGMENT, new Uint8Array(nextBytes))
+      yield* disk.sync(SEGMENT)
     }).pipe(
       Effect.provide(NodeDisk.layer(folder)),
       Effect.match({
@@ -115,6 +116,12 @@ describe.skipIf(process.platform === "win32")("an open file", () => {
       expect((yield* after(swap)).error).toMatch(REPLACED)
     }))
 
+  it.scoped("is told from a copy of the same size by its time of birth", () =>
+    Effect.gen(function*() {
+      report(() => ({ birthtimeNs: 2n }), () => ({ birthtimeNs: 1n }))
+      expect((yield* after(swap, 0, 0)).error).toMatch(REPLACED)
+    }))
+
   const otherNumber = ({ ino }: { ino: bigint }) => ({ ino: ino + 1n })
   const noLinks = () => ({ nlink: 0n })
 
@@ -130,8 +137,7 @@ describe.skipIf(process.platform === "win32")("an open file", () => {
           FileSystem.appendFileSync(path, "x")
           return { ...otherNumber(stats), size: stats.size + 1n }
         })
-      }],
-      ["it is only moved", (path: string) => renameSync(path, `${path}.old`)]
+      }]
     ] as const
   )("stays in use if %s", ([, change]) =>
     Effect.gen(function*() {

@@ -87,11 +87,11 @@ describe.runIf(process.platform === "linux")("on Windows", () => {
       const [folder, same, other] = [make("data"), make("DATA"), make("other")]
       yield* Effect.scoped(Effect.gen(function*() {
         yield* FolderLock.acquire(folder)
-        assert.isTrue(yield* FolderLock.isHeld(folder))
+        assert.strictEqual(yield* FolderLock.stateOf(folder), "Held")
         assert.strictEqual((yield* Effect.flip(FolderLock.acquire(same))).reason, "Locked")
         yield* FolderLock.acquire(other)
       }))
-      assert.isFalse(yield* FolderLock.isHeld(folder))
+      assert.strictEqual(yield* FolderLock.stateOf(folder), "Free")
       yield* FolderLock.acquire(folder)
     }))
 })

@@ -67,6 +67,19 @@ describe.runIf(hasNamespaces)("raftcache recover", () => {
     for (const name of names) await assertEnds(recoverMounted(node.folder, name), 0, CREATED)
   })
 
+  it("names the lock of another user as the cause, as do a node and wal", async () => {
+    const [node] = (await Cluster.start({ size: 1 })).nodes
+    const { folder } = node!
+    await node!.end("SIGKILL")
+    chmodFiles(folder, "lock-", 0o500)
+    const commands = ["--id n1 --peers n1=127.0.0.1:1", "wal verify", `recover --to ${folder}.new`]
+    await Promise.all(commands.map(async (words) => {
+      const program = new Program([...words.split(" "), "--data", folder], { before: UNPRIVILEGED })
+      await program.ended
+      assert.match(program.output, /has a lock of another user/)
+    }))
+  })
+
   it("asks the node's address if it may neither write the folder nor test the lock", async () => {
     const node = await survivor()
     const { folder } = node

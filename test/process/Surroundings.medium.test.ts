@@ -100,6 +100,45 @@ describe.skipIf(process.platform !== "linux")("a log that cannot be written", ()
   })
 })
 
+describe.skipIf(process.platform !== "linux")("a result that cannot be written", () => {
+  const assertFails = async (program: Program) => {
+    assert.deepStrictEqual(await program.ended, { code: 1, signal: null })
+    assert.match(program.output, /^raftcache: the standard output cannot be written \(E.*\n$/)
+  }
+
+  it("at all fails with a message", () =>
+    assertFails(new Program(["--version"], redirected(">/dev/full"))))
+
+  // Like a full disk, a limit of the file size lets a write succeed in part.
+  it("in full fails with a message", async () => {
+    const [node] = (await Cluster.start({ size: 1 })).nodes
+    await (await node!.connect()).send("SET", "key", "v".repeat(2_000))
+    const commands = [["--help"], ["backup", "-", "--at", `127.0.0.1:${node!.redisPort}`]]
+    await Promise.all(commands.map((words) => {
+      const file = join(temporaryFolder(), "output")
+      const before = ["sh", "-c", `ulimit -f 1; exec "$@" >"$0"`, file]
+      return assertFails(new Program(words, { before }))
+    }))
+  })
+})
+
+it("a pipe gets the whole listing of a log that is damaged", async () => {
+  const [node] = (await Cluster.start({ size: 1 })).nodes
+  const client = await node!.connect()
+  await client.sendAll(Array.from({ length: 10_000 }, (_, at) => ["SET", `key:${at}`, "value"]))
+  for (const value of ["damaged", "later"]) await client.send("SET", "key", value)
+  await node!.end("SIGTERM")
+  const log = join(node!.folder, "000000000002.log")
+  const bytes = FileSystem.readFileSync(log)
+  FileSystem.writeFileSync(
+    log,
+    bytes.fill(0, bytes.indexOf("damaged"), bytes.indexOf("damaged") + 1)
+  )
+  const program = new Program(["wal", "inspect", "--data", node!.folder, "--lines", "20000"])
+  assert.strictEqual((await program.ended).code, 1)
+  assert.include(program.standardOutput.slice(-2_000), "not sound")
+})
+
 /** The lock is a socket, and a running node may rename a new file while the folder is copied. */
 const isTransient = (path: string) => /lock-|\.new$/.test(path)
 
@@ -121,6 +160,16 @@ describe.skipIf(process.platform === "win32")("a data folder that is replaced by
     if (sync === "always") assert.strictEqual(acknowledged, 0)
     assert.deepStrictEqual(await program.ended, { code: 1, signal: null })
     assert.match(program.output, /^raftcache: .* replaced by a copy .* --replaces .* single node/m)
+    if (sync !== "always") return
+    const to = join(temporaryFolder(), "new")
+    const [again, verify, recover] = [
+      node!.launch(),
+      new Program(["wal", "verify", "--data", folder]),
+      () => new Program(["recover", "--data", folder, "--to", to, "--before", "2", "--force"])
+    ]
+    assert.strictEqual((await again.ended).code, 1)
+    assert.match(again.output, /delete the file "replaced"/)
+    assert.deepStrictEqual([(await verify.ended).code, (await recover().ended).code], [0, 0])
   })
 })
 
@@ -138,7 +187,7 @@ it.skipIf(process.platform === "win32")(
     FileSystem.renameSync(folder, `${folder}.original`)
     FileSystem.renameSync(`${folder}.copy`, folder)
     await client.send("RAFT", "SNAPSHOT").catch(() => {})
-    await node!.end("SIGTERM")
+    assert.deepStrictEqual(await node!.program.signal("SIGTERM"), { code: 1, signal: null })
     FileSystem.rmSync(folder, { recursive: true })
     FileSystem.renameSync(`${folder}.original`, folder)
     await node!.start()

@@ -13,6 +13,7 @@ import type { DiskError } from "../../service/Disk.js"
 import type { Addresses } from "../../service/Network.js"
 import type { StorageError } from "../../service/Storage.js"
 import * as Lineage from "../../wire/Lineage.js"
+import * as ReplacedMark from "./ReplacedMark.js"
 import * as StorageFailure from "./StorageFailure.js"
 import * as TextFile from "./TextFile.js"
 
@@ -71,12 +72,13 @@ type Failure = DiskError | StorageError
 
 /**
  * Reads the identity of the folder, or creates it if the folder is empty. Fails if the folder is
- * not this node's.
+ * not this node's, or has replaced the node's folder.
  */
 export const open = (options: Options): Effect.Effect<DataFolder, Failure, Disk> =>
   Effect.gen(function*() {
     const disk = yield* Disk
     const files = yield* disk.list
+    if (files.includes(ReplacedMark.FILE)) yield* ReplacedMark.check(disk)
     const others = files.filter((file) => file !== TextFile.temporaryOf(FILE))
     if (!files.includes(FILE) && others.length > 0) {
       return yield* StorageFailure.foreign(

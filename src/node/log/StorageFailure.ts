@@ -20,9 +20,6 @@ type Explain = (failing: Failing) => Pick<StorageError, "message" | "reason">
 /** Why a folder is `Locked`, if no other process is the cause. */
 export const OWN_LOCK = "this process has locked it"
 
-/** Why a file is `NotFound`, although its path exists. */
-export const REPLACED = "it was replaced by a copy"
-
 const failures: Readonly<Record<DiskError["reason"], Explain>> = {
   Locked: ({ folder, why }) => ({
     reason: "Locked",
@@ -32,6 +29,12 @@ const failures: Readonly<Record<DiskError["reason"], Explain>> = {
         "loads your module again, keep the first node: await (globalThis.cache ??= open(options))"
       : `The data folder ${folder} is in use by another running node. ` +
         "Stop that node, or give this node a folder of its own."
+  }),
+  ForeignLock: ({ folder, why }) => ({
+    reason: "Failed",
+    message: `The data folder ${folder} has a lock of another user (${why}), so this user cannot ` +
+      "test whether that node still runs. If it does, stop it. Otherwise make this user the " +
+      "owner of the lock and of all files in the folder (chown -R), then try again."
   }),
   Unlockable: ({ folder, why }) => ({
     reason: "Failed",
@@ -52,6 +55,14 @@ const failures: Readonly<Record<DiskError["reason"], Explain>> = {
       "log. Put the same folder back, never an older copy, or start a new node in place of this " +
       "one: " +
       JoinCommand.replace("ID")
+  }),
+  Replaced: ({ attempt, folder, why }) => ({
+    reason: "Failed",
+    message: `The data folder ${folder}, or a file in it, was replaced by a copy or by an empty ` +
+      `folder while the node used it (${attempt}: ${why}). The replacement may lack acknowledged ` +
+      "writes, so the node stops. Do not start it from the copy. Put the original folder back, " +
+      `or start a new node in place of this one: ${JoinCommand.replace("ID")}. A single node has ` +
+      "no peer that holds those writes: without the original folder, they are lost."
   }),
   NoSpace: ({ attempt, folder }) => ({
     reason: "Full",
@@ -95,28 +106,19 @@ const denied: Explain = ({ folder, why }) => ({
     "without the permission model, or run the nodes as servers and use connect."
 })
 
-const replaced: Explain = ({ attempt, folder }) => ({
-  reason: "Failed",
-  message:
-    `The data folder ${folder}, or a file in it, was replaced by a copy while the node used ` +
-    `it (${attempt}). The copy lacks any writes that came after it was made, so the node stops. ` +
-    "Do not start it from the copy. Put the original folder back, or start a new node in place " +
-    `of this one: ${JoinCommand.replace("ID")}. A single node has no peer that holds those ` +
-    "writes: without the original folder, all writes since the copy was made are missing."
-})
-
 /** The error for a failed disk operation. `folder` is the disk's location. */
 export const fromDisk = (folder: string) => (cause: DiskError): StorageError => {
   const { file, operation, reason } = cause
   const attempt = `${operation} of ${file}`
   const why = describe(cause.cause)
-  const explain = isDenied(cause.cause) ? denied : why === REPLACED ? replaced : failures[reason]
+  const explain = isDenied(cause.cause) ? denied : failures[reason]
   const failure = explain({ folder, attempt, why })
   return new StorageError({ ...failure, cause })
 }
 
 /** The causes and remedies of failures that the node outlives. */
 const shortages: Partial<Record<DiskError["reason"], { why: string; advice: string }>> = {
+  Replaced: { why: "the folder was replaced", advice: "Stop the node, and put the original back" },
   NoSpace: { why: "no space is left", advice: "Make room on the disk" },
   NoInodes: {
     why: "no inodes are left",
@@ -209,6 +211,17 @@ export const foreign = (location: string, why: string): StorageError =>
     reason: "Foreign",
     message: `The data folder ${location} cannot be used: ${why}`
   })
+
+/** The error for a folder with the file `mark` (ReplacedMark.ts). */
+export const marked = (location: string, mark: string): StorageError =>
+  foreign(
+    location,
+    "it replaced the node's folder while the node ran, and lacks the end of the log, so " +
+      "acknowledged writes may be missing. Put the original folder or its files back. Without " +
+      "the original, replace a member of a larger cluster by a new node with a new folder: " +
+      `${JoinCommand.replace("ID")}. For a single node, delete the file "${mark}" in the folder ` +
+      "to accept the loss."
+  )
 
 export const otherFormat = (location: string, file: string, formatVersion: number): StorageError =>
   new StorageError({

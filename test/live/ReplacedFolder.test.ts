@@ -1,0 +1,149 @@
+/** Another folder takes the place of a data folder that is open. */
+import { describe, expect, it } from "@effect/vitest"
+import { Effect, Exit, Layer, Logger, Scope, TestClock } from "effect"
+import * as FileSystem from "node:fs"
+import { dirname, join } from "node:path"
+import * as NodeFolder from "../../src/cli/NodeFolder.js"
+import * as NodeDisk from "../../src/live/NodeDisk.js"
+import * as DataFolder from "../../src/node/log/DataFolder.js"
+import { Disk } from "../../src/service/Disk.js"
+import { temporaryFolder } from "./TemporaryFolder.js"
+
+const { mkdirSync, renameSync } = FileSystem
+const SEGMENT = "000000000001.log"
+const BYTE = Uint8Array.of(7)
+const OPTIONS = { clusterId: "0".repeat(16), nodeId: "n1", members: {} }
+
+const filesOf = (folder: string) =>
+  FileSystem.readdirSync(folder).filter((file) => !file.startsWith("lock-")).sort()
+
+const transfer = (from: string, to: string, how = FileSystem.copyFileSync as typeof renameSync) => {
+  mkdirSync(to, { recursive: true })
+  for (const file of filesOf(from)) how(join(from, file), join(to, file))
+}
+
+/** The message of the refusal, if there is one. */
+const start = (folder: string) =>
+  DataFolder.open(OPTIONS).pipe(
+    Effect.provide(NodeDisk.layer(folder)),
+    Effect.match({ onFailure: ({ message }) => message, onSuccess: () => "starts" })
+  )
+
+const REFUSED = /lacks the end of the log.* delete the file "replaced" .* to accept the loss/
+
+/** An open folder, and a copy that lacks its last write. */
+const opened = Effect.gen(function*() {
+  const root = yield* temporaryFolder
+  const [folder, copy, old] = [join(root, "data/n1"), join(root, "copy"), join(root, "old")]
+  const logged: Array<string> = []
+  const scope = yield* Effect.acquireRelease(Scope.make(), Scope.close)
+  const logger = Logger.replace(
+    Logger.defaultLogger,
+    Logger.make((it) => logged.push(`${it.message}`))
+  )
+  const context = yield* Effect.provide(Layer.buildWithScope(NodeDisk.layer(folder), scope), logger)
+  const disk = yield* Effect.provide(Effect.zipRight(DataFolder.open(OPTIONS), Disk), context)
+  yield* Effect.all([disk.append("a", BYTE), disk.append(SEGMENT, BYTE)])
+  transfer(folder, copy)
+  yield* disk.append(SEGMENT, BYTE)
+  return { folder, copy, old, disk, logged, close: Scope.close(scope, Exit.void) }
+})
+
+type Opened = Effect.Effect.Success<typeof opened>
+
+/** Each returns the path of the original's files. */
+const swaps = {
+  "a copy": ({ copy, folder, old }) => (renameSync(folder, old), renameSync(copy, folder), old),
+  "an empty folder": ({ folder, old }) => (renameSync(folder, old), mkdirSync(folder), old),
+  "a link to a copy": ({ copy, folder, old }) => {
+    renameSync(folder, old)
+    FileSystem.symlinkSync(copy, folder)
+    return old
+  },
+  "an empty parent": ({ folder, old }) => {
+    renameSync(dirname(folder), old)
+    mkdirSync(dirname(folder))
+    return join(old, "n1")
+  },
+  "itself without its files": ({ folder, old }) => (transfer(folder, old, renameSync), old)
+} satisfies Record<string, (opened: Opened) => string>
+
+describe.skipIf(process.platform === "win32")("a folder that is replaced", () => {
+  it.scoped.each(Object.entries(swaps))(
+    "by %s stays whole, and only the replacement is refused",
+    ([, swap]) =>
+      Effect.gen(function*() {
+        const made = yield* opened
+        const { close, disk, folder } = made
+        const original = swap(made)
+        const before = FileSystem.existsSync(folder) ? filesOf(folder) : []
+        expect((yield* Effect.flip(disk.append("peers.new", BYTE))).reason).toBe("Replaced")
+        expect((yield* Effect.flip(disk.append(SEGMENT, BYTE))).reason).toBe("Replaced")
+        yield* close
+        expect(filesOf(folder)).toEqual([...before, "replaced"])
+        expect(yield* NodeFolder.choose(dirname(folder), "n1")).toBe(folder)
+        expect(yield* start(folder)).toMatch(REFUSED)
+        expect(filesOf(original)).toEqual([SEGMENT, "a", "identity"])
+        expect(yield* start(original)).toBe("starts")
+      })
+  )
+
+  it.scoped.each(
+    Object.entries<(made: Opened) => Effect.Effect<unknown, unknown>>({
+      "a sync": ({ disk }) => Effect.flip(disk.sync(SEGMENT)),
+      "a rename": ({ disk }) => Effect.flip(disk.rename("a", "b")),
+      "a removal": ({ disk }) => Effect.flip(disk.remove("a")),
+      "a truncation": ({ disk }) => Effect.flip(disk.truncate("a", 0)),
+      "an idle second": () => TestClock.adjust("1 second"),
+      "the shutdown": ({ close }) => close
+    })
+  )("is noticed by %s", ([, act]) =>
+    Effect.gen(function*() {
+      const made = yield* opened
+      swaps["a copy"](made)
+      yield* act(made)
+      expect(filesOf(made.folder)).toEqual([SEGMENT, "a", "identity", "replaced"])
+    }))
+
+  const marked = Effect.tap(opened, (made) => (swaps["a copy"](made), made.close))
+
+  it.scoped.each([["moved", renameSync], ["copied", undefined]] as const)(
+    "loses its mark when the original's files are %s back",
+    ([, how]) =>
+      Effect.gen(function*() {
+        const { folder, old } = yield* marked
+        transfer(old, folder, how)
+        expect(yield* start(folder)).toBe("starts")
+        expect(filesOf(folder)).not.toContain("replaced")
+      })
+  )
+
+  it.scoped("keeps its mark in a copy, and with other entries, until the mark is deleted", () =>
+    Effect.gen(function*() {
+      const { copy, folder } = yield* marked
+      transfer(folder, copy)
+      FileSystem.appendFileSync(join(copy, SEGMENT), "other entries")
+      expect(yield* start(copy)).toMatch(REFUSED)
+      FileSystem.truncateSync(join(copy, "replaced"))
+      expect(yield* start(copy)).toMatch(REFUSED)
+      FileSystem.rmSync(join(copy, "replaced"))
+      expect(yield* start(copy)).toBe("starts")
+    }))
+
+  it.scoped("says so if it cannot be marked", () =>
+    Effect.gen(function*() {
+      const made = yield* opened
+      mkdirSync(join(made.copy, "replaced"))
+      swaps["a copy"](made)
+      yield* made.close
+      expect(made.logged).toEqual([expect.stringMatching(/stop the service, because nothing/)])
+    }))
+
+  it.scoped("by nothing stays in use, and gets no mark", () =>
+    Effect.gen(function*() {
+      const { close, disk, folder, logged, old } = yield* opened
+      renameSync(folder, old)
+      yield* Effect.all([disk.append(SEGMENT, BYTE), disk.sync(SEGMENT), close])
+      expect([logged, FileSystem.existsSync(folder)]).toEqual([[], false])
+    }))
+})
