@@ -57,7 +57,9 @@ export class Watch {
   /** Like `check`, but always marks the folder that is in the place of the original now. */
   inspect(): Error | null {
     const error = this.lastSegment && this.#compare(this.lastSegment)
-    if (error && codeOf(error) === REPLACED) this.loss = this.#mark(this.lastSegment!, error)
+    if (error && (codeOf(error) === REPLACED || this.#isPlaceTaken(error))) {
+      this.loss = this.#mark(this.lastSegment!, error)
+    }
     return this.loss
   }
 
@@ -76,12 +78,10 @@ export class Watch {
       try {
         named = FileSystem.statSync(path, EXACT)
       } catch (error) {
-        if (codeOf(error) === "ENOENT" && this.#isPlaceTaken()) {
-          return replaced(`${path} is missing`)
-        }
-        // A folder that has only been moved loses nothing. The link count alone proves no deletion,
-        // because some file systems always report 0.
-        return open.nlink === 0n ? error as Error : null
+        // The link count alone proves no deletion, because some file systems always report 0.
+        if (open.nlink === 0n) return error as Error
+        // A folder that has only been moved loses nothing.
+        return this.#isPlaceTaken(error) ? replaced(`${path} is missing`) : null
       }
       if (named.dev === open.dev && named.ino === open.ino) return null
       // Some network and FUSE file systems have no stable numbers, so a second sign must agree.
@@ -97,8 +97,9 @@ export class Watch {
     }
   }
 
-  /** Whether the path leads to a folder, or would lead into another parent, such as a new disk. */
-  #isPlaceTaken(): boolean {
+  /** Whether a file is missing from a folder that exists, or from a new parent, such as a disk. */
+  #isPlaceTaken(error: unknown): boolean {
+    if (codeOf(error) !== "ENOENT") return false
     return idOf(this.#folder) !== undefined ||
       this.#parents.some(([path, id]) => ![id, undefined].includes(idOf(path)))
   }

@@ -130,6 +130,14 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       expect(yield* start(copy)).toBe("starts")
     }))
 
+  it.scoped("is marked if its files were moved to another disk, which deletes them", () =>
+    Effect.gen(function*() {
+      const { disk, folder } = yield* opened
+      for (const file of filesOf(folder)) FileSystem.rmSync(join(folder, file))
+      expect((yield* Effect.flip(disk.sync(SEGMENT))).reason).toBe("NotFound")
+      expect(filesOf(folder)).toEqual(["replaced"])
+    }))
+
   it.scoped("says so if it cannot be marked", () =>
     Effect.gen(function*() {
       const made = yield* opened
