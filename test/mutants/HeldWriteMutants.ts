@@ -207,6 +207,20 @@ const all: ReadonlyArray<Mutant> = [
     "waiters.hasPopped(WORKERS_MILLIS)",
     "leftOf(WORKERS_MILLIS) > 0",
     CLOSING
+  ),
+  own(
+    "HW31",
+    "The records of all blocked consumers enter the log at once",
+    "if (this.#inFlight >= RECORDS_IN_FLIGHT) return",
+    "",
+    "redis/server/RecordQueue.ts"
+  ),
+  own(
+    "HW32",
+    "The record of a consumer waits for longer than its poll",
+    "recordNow?.()",
+    "",
+    "redis/server/Connection.ts"
   )
 ]
 
@@ -216,6 +230,7 @@ const held = (name: string) => ({ file: "node/requests/Holds.test.ts", name })
 const closing = (name: string) => ({ file: "redis/server/Closing.test.ts", name })
 
 const POLLER = "a consumer that finds nothing with XREADGROUP GROUP group live STREAMS events > "
+const FEW_RECORDS = "enter the log a few at a time, but at the latest when their wait ends"
 const KEEPS_DEADLINE =
   "keeps its deadline if it enters the log, also behind a write with a later one"
 
@@ -247,7 +262,9 @@ const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
   HW27: closing("finishes a pipeline that it has begun, and starts no further one"),
   HW28: closing("does not wait for a client that always has a request in flight"),
   HW29: closing("ends in time although a pipeline never does"),
-  HW30: closing("gives a worker its time from the reply to its pop")
+  HW30: closing("gives a worker its time from the reply to its pop"),
+  HW31: served(FEW_RECORDS),
+  HW32: served(FEW_RECORDS)
 }
 
 export const mutants: ReadonlyArray<Mutant> = all.map((mutant) => {

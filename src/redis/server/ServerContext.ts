@@ -8,6 +8,7 @@ import type { Writer } from "../../wire/RespReply.js"
 import type { Client, Server } from "../commands/Command.js"
 import type { ConnectionTurns } from "./ConnectionTurns.js"
 import type { HeldWrites } from "./HeldWrites.js"
+import type { RecordQueue } from "./RecordQueue.js"
 import type { TimeSlices } from "./TimeSlices.js"
 
 /**
@@ -44,6 +45,7 @@ export interface Shared {
   readonly out: Writer
   readonly turns: ConnectionTurns
   readonly writes: HeldWrites
+  readonly records: RecordQueue
   /** Limits how long slow requests, such as KEYS, run in each event loop iteration. */
   readonly slices: TimeSlices
   /** Whether each connection ends with the pipeline that it is in (Closing.ts). */

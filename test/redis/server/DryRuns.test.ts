@@ -6,6 +6,7 @@ import * as Command from "../../../src/contract/Command.js"
 import type { Key } from "../../../src/contract/Key.js"
 import { claimOf } from "../../../src/contract/LeaseNames.js"
 import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
+import { RECORDS_IN_FLIGHT } from "../../../src/redis/server/RecordQueue.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
@@ -224,6 +225,29 @@ describe("a held write enters the log", () => {
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS + RedisServer.CLOSE_GRACE_MILLIS)
       yield* Fiber.join(closing)
       expect(yield* Effect.promise(() => client.ended())).toBe("+OK\r\n")
+    }))
+})
+
+describe("the records of many blocked consumers", () => {
+  it.scopedLive("enter the log a few at a time, but at the latest when their wait ends", () =>
+    Effect.gen(function*() {
+      const { connect, entries, node, say } = yield* start
+      node.holdsWrites = true
+      const consumers = yield* Effect.replicateEffect(connect, RECORDS_IN_FLIGHT + 2)
+      for (const [at, consumer] of consumers.entries()) {
+        consumer.send(lines(`XREADGROUP GROUP group c${at} BLOCK 0 STREAMS events >`))
+      }
+      yield* Effect.repeat(say("INFO clients"), {
+        until: (info) => info.includes(`blocked_clients:${consumers.length} `)
+      })
+      expect(entries()).toBe(RECORDS_IN_FLIGHT)
+      node.calls.find(({ kind }) => kind === "write")!.answer()
+      expect(entries()).toBe(RECORDS_IN_FLIGHT + 1)
+      for (const { socket } of consumers) socket.destroy()
+      yield* Effect.repeat(say("INFO clients"), {
+        until: (info) => info.includes("blocked_clients:0 ")
+      })
+      expect(entries()).toBe(RECORDS_IN_FLIGHT + 2)
     }))
 })
 
