@@ -144,7 +144,7 @@ const all: ReadonlyArray<Mutant> = [
   own(
     "HW21",
     "A write that was held times out only after the writes in front of it",
-    "!reviewsAll && ",
+    " && !reviewsAll",
     "",
     WRITES
   ),

@@ -14,7 +14,8 @@ const blank = (): object => {
     conceal: _, encode: _, replied: _, answerOf: _, countsReceivers: _, runEarly: _, isLoggable: _,
     isNeverRefused: _, subscribe: _, closesConnection: _, begin: _, mayQueue: _, unwrap: _,
     hasLimit: _, beginsAtOnce: _, access: _, accessIn: _, categories: _, tips: _, since: _,
-    summary: _, syntax: _, arguments: _, reply: _, values: _, differs: _
+    summary: _, syntax: _, arguments: _, reply: _, values: _, differs: _, isRandom: _,
+    sighting: _
   }
 }
 
