@@ -11,6 +11,8 @@ import { codeOf, REPLACED } from "./SystemError.js"
 export interface OpenFile {
   readonly handle: number
   readonly path: string
+  /** The device and the inode number. */
+  readonly id: string
   /** The size of the file when it was opened, plus all appends that have ended. */
   writtenBytes: number
 }
@@ -23,11 +25,12 @@ const EXACT = { bigint: true } as const
 
 const replaced = (why: string): Error => Object.assign(new Error(why), { code: REPLACED })
 
-/** The device and the inode number. Undefined if the system does not tell. */
+export const idIn = ({ dev, ino }: FileSystem.BigIntStats): string => `${dev} ${ino}`
+
+/** Undefined if the system does not tell. */
 const idOf = (path: string): string | undefined => {
   try {
-    const { dev, ino } = FileSystem.statSync(path, EXACT)
-    return `${dev} ${ino}`
+    return idIn(FileSystem.statSync(path, EXACT))
   } catch {
     return undefined
   }
@@ -52,6 +55,14 @@ export class Watch {
   /** Returns an error if the folder was ever found replaced. */
   check(): Error | null {
     return this.loss ?? this.inspect()
+  }
+
+  /** Whether `inspect` would find nothing. Unlike that, it cannot block the process. */
+  async seemsInPlace(): Promise<boolean> {
+    if (this.lastSegment === undefined) return true
+    const { id, path, writtenBytes } = this.lastSegment
+    const named = await FileSystem.promises.stat(path, EXACT).catch(() => undefined)
+    return named !== undefined && idIn(named) === id && named.size >= writtenBytes
   }
 
   /** Like `check`, but always marks the folder that is in the place of the original now. */

@@ -194,8 +194,9 @@ const openFile = (
   const handle = FileSystem.openSync(path, flags)
   const isSegment = Segment.sequenceOf(Path.basename(path)) !== undefined
   const calls = isSegment ? log : DiskThread.pool
-  const writtenBytes = FileSystem.fstatSync(handle).size
-  const open = { handle, path, calls, isSegment, writtenBytes }
+  const stats = FileSystem.fstatSync(handle, { bigint: true })
+  const [id, writtenBytes] = [LostFile.idIn(stats), Number(stats.size)]
+  const open = { handle, path, id, calls, isSegment, writtenBytes }
   // The folder may have been replaced between the first check and the opening.
   if (!watch.check() && isSegment && path > (watch.lastSegment?.path ?? "")) {
     watch.lastSegment = open
@@ -218,9 +219,14 @@ const reportLoss = (
       )
     yield* Effect.addFinalizer(() => report(watch.inspect()))
     yield* Effect.forkScoped(Effect.interruptible(Effect.gen(function*() {
-      do yield* Effect.sleep(IDLE_CHECK_MILLIS)
-      while (late.isLate || watch.check() === null)
-      yield* report(watch.loss)
+      // The checks go on after a loss, because the replacement may be replaced in turn.
+      for (let isReported = false;;) {
+        yield* Effect.sleep(IDLE_CHECK_MILLIS)
+        if (late.isLate || (yield* Effect.promise(() => watch.seemsInPlace()))) continue
+        const loss = watch.inspect()
+        if (!isReported) yield* report(loss)
+        isReported = loss !== null
+      }
     })))
   })
 

@@ -3,7 +3,9 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Logger, Scope, TestClock } from "effect"
 import * as FileSystem from "node:fs"
 import { dirname, join } from "node:path"
+import { onTestFinished, vi } from "vitest"
 import * as NodeFolder from "../../src/cli/NodeFolder.js"
+import { Watch } from "../../src/live/LostFile.js"
 import * as NodeDisk from "../../src/live/NodeDisk.js"
 import * as DataFolder from "../../src/node/log/DataFolder.js"
 import { Disk } from "../../src/service/Disk.js"
@@ -47,6 +49,20 @@ const opened = Effect.gen(function*() {
   transfer(folder, copy)
   yield* disk.append(SEGMENT, BYTE)
   return { folder, copy, old, disk, logged, close: Scope.close(scope, Exit.void) }
+})
+
+/** Lets a second pass, and waits for its check. Returns the number of blocking inspections. */
+const idleCheck = Effect.gen(function*() {
+  const [looks, inspections] = [
+    vi.spyOn(Watch.prototype, "seemsInPlace"),
+    vi.spyOn(Watch.prototype, "inspect")
+  ]
+  onTestFinished(() => [looks, inspections].forEach((spy) => spy.mockRestore()))
+  const before = inspections.mock.calls.length
+  yield* TestClock.adjust("1 second")
+  yield* Effect.promise(async () => looks.mock.results.at(-1)?.value)
+  yield* TestClock.adjust(0)
+  return inspections.mock.calls.length - before
 })
 
 type Opened = Effect.Effect.Success<typeof opened>
@@ -94,7 +110,7 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       "a rename": ({ disk }) => Effect.flip(disk.rename("a", "b")),
       "a removal": ({ disk }) => Effect.flip(disk.remove("a")),
       "a truncation": ({ disk }) => Effect.flip(disk.truncate("a", 0)),
-      "an idle second": () => TestClock.adjust("1 second"),
+      "an idle second": () => idleCheck,
       "the shutdown": ({ close }) => close
     })
   )("is noticed by %s", ([, act]) =>
@@ -103,6 +119,23 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       swaps["a copy"](made)
       yield* act(made)
       expect(filesOf(made.folder)).toEqual([SEGMENT, "a", "identity", "replaced"])
+    }))
+
+  it.scoped("is looked for without a blocking call, which a hung disk would never end", () =>
+    Effect.gen(function*() {
+      yield* opened
+      expect(yield* idleCheck).toBe(0)
+    }))
+
+  it.scoped("passes its mark on to a folder that replaces it in turn", () =>
+    Effect.gen(function*() {
+      const made = yield* opened
+      swaps["an empty folder"](made)
+      yield* idleCheck
+      FileSystem.rmSync(made.folder, { recursive: true })
+      renameSync(made.copy, made.folder)
+      yield* idleCheck
+      expect([filesOf(made.folder).includes("replaced"), made.logged.length]).toEqual([true, 1])
     }))
 
   const marked = Effect.tap(opened, (made) => (swaps["a copy"](made), made.close))
