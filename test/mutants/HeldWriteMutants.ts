@@ -183,14 +183,14 @@ const all: ReadonlyArray<Mutant> = [
   own(
     "HW27",
     "A node that stops cuts a pipeline",
-    "if (this.isInPipeline && this.hasInput) this.isFinishing = true",
-    "if (false) this.isFinishing = true",
+    "end.isToCome(this.hasInput)) end.isAwaited = true",
+    "false) end.isAwaited = true",
     "redis/server/Connection.ts"
   ),
   own(
     "HW28",
     "A node that stops waits for a client that always has a request in flight",
-    "if (this.isFinishing && !this.hasInput) this.dismiss()",
+    "if (this.end.isAwaited && !this.end.isToCome(this.hasInput)) this.dismiss()",
     "",
     "redis/server/Connection.ts"
   ),
@@ -221,6 +221,27 @@ const all: ReadonlyArray<Mutant> = [
     "recordNow?.()",
     "",
     "redis/server/Connection.ts"
+  ),
+  own(
+    "HW33",
+    "A node that stops takes the end of a piece for the end of its pipeline",
+    "this.#pieceBytes >= PIECE_BYTES",
+    "false",
+    "redis/server/PipelineEnd.ts"
+  ),
+  own(
+    "HW34",
+    "A node that stops lets a client begin one pipeline after the other",
+    "!this.end.withholds(this.hasInput) && ",
+    "",
+    "redis/server/Connection.ts"
+  ),
+  own(
+    "HW35",
+    "A node that stops waits for a client that is silent",
+    "++end.quietPolls > QUIET_POLLS",
+    "false",
+    "redis/server/Connection.ts"
   )
 ]
 
@@ -231,6 +252,7 @@ const closing = (name: string) => ({ file: "redis/server/Closing.test.ts", name 
 
 const POLLER = "a consumer that finds nothing with XREADGROUP GROUP group live STREAMS events > "
 const FEW_RECORDS = "enter the log a few at a time, but at the latest when their wait ends"
+const PIECES = "waits for a pause after a large piece, and holds the replies back until then"
 const KEEPS_DEADLINE =
   "keeps its deadline if it enters the log, also behind a write with a later one"
 
@@ -264,7 +286,10 @@ const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
   HW29: closing("ends in time although a pipeline never does"),
   HW30: closing("gives a worker its time from the reply to its pop"),
   HW31: served(FEW_RECORDS),
-  HW32: served(FEW_RECORDS)
+  HW32: served(FEW_RECORDS),
+  HW33: closing(PIECES),
+  HW34: closing(PIECES),
+  HW35: closing("does not wait long for the rest of a request")
 }
 
 export const mutants: ReadonlyArray<Mutant> = all.map((mutant) => {

@@ -22,12 +22,12 @@ export const WORKERS_MILLIS = 200
 export const CLOSE_GRACE_MILLIS = 2_000
 
 /** How long a closing server serves on at most, for workers and pipelines together. */
-export const SERVING_MILLIS = 3_000
+export const SERVING_MILLIS = 2_500
 
-/** All waits end by this time, so that the process exits within 5 s. */
-export const CLOSING_MILLIS = 4_500
+/** All waits end by this time, so that the process exits within 5 s, after a last sync. */
+export const CLOSING_MILLIS = 4_000
 
-const POLL_MILLIS = 10
+export const POLL_MILLIS = 10
 
 /**
  * Closes the server. It first serves on for workers, and then until the pipelines that it has begun

@@ -3,12 +3,15 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
 import * as Command from "../../../src/contract/Command.js"
 import * as Closing from "../../../src/redis/server/Closing.js"
+import { QUIET_POLLS } from "../../../src/redis/server/PipelineEnd.js"
 import { UNANSWERED_LIMIT } from "../../../src/redis/server/UnansweredRequests.js"
 import { FakeNode } from "../FakeNode.js"
 import { HOST, serveOnTestClock } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
 
 const INCR = request("INCR", "n")
+
+const QUIET_MILLIS = (QUIET_POLLS + 1) * Closing.POLL_MILLIS
 
 const start = Effect.gen(function*() {
   const scope = yield* Scope.make()
@@ -34,18 +37,20 @@ const receives = (client: RawClient, end: string) =>
 describe("a server that closes", () => {
   it.scoped("finishes a pipeline that it has begun, and starts no further one", () =>
     Effect.gen(function*() {
-      const { called, client, node, other, release, stop } = yield* start
+      const { called, client, node, release, stop } = yield* start
       const size = 3 * UNANSWERED_LIMIT
       node.held = true
-      client.send(INCR.repeat(size))
+      client.send(INCR.repeat(size - 1) + INCR.slice(0, 5))
       yield* called(UNANSWERED_LIMIT)
       yield* stop
       expect(node.hasLeft).toBe(false)
       release()
+      yield* receives(client, `:${size - 1}\r\n`)
+      client.send(INCR.slice(5))
+      yield* called(size)
+      yield* TestClock.adjust(QUIET_MILLIS)
       yield* receives(client, `:${size}\r\n`)
       client.send(INCR)
-      other.send(request("GET", "n"))
-      expect(yield* receives(other, "\r\n")).toBe(`$4\r\n${size}\r\n`)
       yield* TestClock.adjust(20)
       expect([node.hasLeft, node.senders.length]).toEqual([true, size])
     }))
@@ -59,6 +64,33 @@ describe("a server that closes", () => {
       expect(node.hasLeft).toBe(false)
       client.send(INCR.slice(5))
       expect(yield* receives(client, ":2\r\n")).toBe(":1\r\n:2\r\n")
+    }))
+
+  it.scoped("waits for a pause after a large piece, and holds the replies back until then", () =>
+    Effect.gen(function*() {
+      const { called, client, node, other, stop } = yield* start
+      client.send(INCR.repeat(300))
+      yield* receives(client, ":300\r\n")
+      yield* stop
+      expect(node.hasLeft).toBe(false)
+      client.send(INCR.repeat(300))
+      yield* called(600)
+      other.send(request("GET", "n"))
+      yield* receives(other, "600\r\n")
+      expect(client.received).toMatch(/:300\r\n$/)
+      yield* TestClock.adjust(QUIET_MILLIS)
+      expect(node.hasLeft).toBe(true)
+      expect(yield* receives(client, ":600\r\n")).toMatch(/:600\r\n$/)
+    }))
+
+  it.scoped("does not wait long for the rest of a request", () =>
+    Effect.gen(function*() {
+      const { client, node, stop } = yield* start
+      client.send(INCR + INCR.slice(0, 5))
+      yield* receives(client, ":1\r\n")
+      yield* stop
+      yield* TestClock.adjust(QUIET_MILLIS)
+      expect(node.hasLeft).toBe(true)
     }))
 
   it.scoped("does not wait for a client that always has a request in flight", () =>
