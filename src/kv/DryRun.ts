@@ -20,9 +20,6 @@ const COMMAND_LIMIT_BYTES = 4 * Steps.STEP_BYTES
 const writer = new ReplyEncoder()
 const costs = new EntryBudget()
 
-/** For each replica, the scripts that may make no random choice in a dry run (`Guard.choose`). */
-const redrawn = new WeakMap<Store, Set<string>>()
-
 export interface Conditions {
   /** The level at which the node would apply its next entry. */
   readonly featureLevel: number
@@ -51,8 +48,7 @@ export const run = (
   if (store.isFull || Eviction.isOverLimit(store)) return undefined
   if (command.length > COMMAND_LIMIT_BYTES) return undefined
   const { overdue, scriptReads } = store
-  if (!redrawn.has(store)) redrawn.set(store, new Set())
-  const guard = store.undo = new Guard(hasLeadersTime, redrawn.get(store)!)
+  const guard = store.undo = new Guard(hasLeadersTime, store.redrawn)
   const entry = { store, index: draw, featureLevel, writer, costs, isAsked: true }
   store.scriptReads = undefined
   costs.begin(featureLevel)

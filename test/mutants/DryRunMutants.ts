@@ -322,7 +322,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A failed SET NX does not count as a use of its key",
     source: "0.11.0",
     file: "kv/types/string/commands/StringSetCommands.ts",
-    find: "if (!holds) access(context, key)",
+    find: "if (!holds && record !== undefined) store.countAccess(record)",
     replace: "",
     test: { file: "kv/store/Accesses.test.ts", name: "set s w nx uses the keys 's'" }
   }

@@ -127,6 +127,8 @@ export class Store extends Database implements Shared {
    * collection that was made before the last call, so such a value is copied before it is modified.
    */
   generation = 0
+  /** The scripts that may make no random choice in a dry run on this replica (`Guard.choose`). */
+  readonly redrawn = new Set<string>()
   /** Index of the log entry that was applied last, or that is being applied. */
   index = 0
 

@@ -97,14 +97,15 @@ const set: Run = (words, context) => {
   const due = dueOf(options, context, "set")
   if (typeof due === "string") return reply.error(due)
   if (options.get) store.lookUp(key)
-  const before = store.get(key)
+  const record = store.find(key)
+  const before = record && store.get(key, record)
   const compares = condition === "ifeq" || condition === "ifne"
   const isOtherType = before !== undefined && !isString(before.value)
   const isRefused = (options.get || compares) && isOtherType
   const holds = !isRefused && (condition === undefined ||
     isMet(condition, before?.value as Uint8Array | undefined, operand, before !== undefined))
   // A write counts its own access.
-  if (!holds) access(context, key)
+  if (!holds && record !== undefined) store.countAccess(record)
   if (isRefused) return reply.error(WRONG_TYPE)
   if (options.get) bulkOrNil(context, before?.value as Uint8Array | undefined)
   else if (holds) reply.simple("OK")
