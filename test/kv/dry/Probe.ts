@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from "node:util"
 import { joined } from "../../../src/base/LongPart.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
+import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as DryRun from "../../../src/kv/DryRun.js"
 import type { Listener, Observer } from "../../../src/kv/store/Events.js"
 import type { Store } from "../../../src/kv/store/Store.js"
@@ -102,6 +103,9 @@ const assertSame = (actual: unknown, expected: unknown, what: string, request: R
   assert.deepStrictEqual(actual, expected, `${what}: ${request.join(" ").slice(-300)}`)
 }
 
+const mayWrite = (request: Request): boolean =>
+  CommandTable.find(Command.words(...request))?.kind !== "Read" && !request[0]!.endsWith("_ro")
+
 /** Each request has its own second on the clock of LRU, which shows the keys that it has used. */
 let seconds = 1_000_000
 
@@ -149,7 +153,7 @@ export class Probe {
       nowMillis: this.#nowMillis,
       hasLeadersTime: () => true,
       // A request that may write must end as its entry does, whatever each of them draws.
-      draw: request[0]!.endsWith("_ro") ? index : index + 1
+      draw: mayWrite(request) ? index + 1 : index
     }
     const result = DryRun.run(store, entry, conditions)
     assertSame(ofDry.take(), NOTHING, "effects before count()", request)
