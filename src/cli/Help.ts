@@ -129,6 +129,7 @@ const resetTime = `Repair key expiry after clock skew has moved the log time int
 
   raftcache reset-time [options]
 
+The leader does this by itself after 10 s, if a majority of the clocks agree.
 Correct the clocks first. Expired keys are removed. Keys that got a TTL while
 the clock was ahead will expire too late.
 ${CONNECTION}

@@ -58,15 +58,12 @@ describe("setting the log's time back", () => {
     ]])
   })
 
-  it("lets the leader give a time to the writes that wait meanwhile", () => {
+  it("gets the writes behind it their own time, also before the leader has applied it", () => {
     const replica = new ScriptReplica()
-    for (let id = 0; id <= REMOVALS_LIMIT; id++) replica.send("SET", `${id}`, "1", "EX", "60")
     replica.apply({ _tag: "Time", millis: DAY })
-    expect(Machine.proposeTime(replica.store, 2)).toBeUndefined()
-    const reset = Command.encode({ _tag: "ResetTime", millis: 1 })
-    Machine.begin(replica.store, reset, replica.store.index + 1, Levels.CHECKS)
-    expect([replica.store.timeMillis, Machine.proposeTime(replica.store, 2)])
-      .toEqual([DAY, Command.encode({ _tag: "Time", millis: 2 })])
+    expect(Machine.proposeTime(replica.store, 2)).toEqual(
+      Command.encode({ _tag: "Time", millis: 2 })
+    )
   })
 
   it("never advances the time, and does nothing below its level", () => {

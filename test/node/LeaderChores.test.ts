@@ -32,7 +32,10 @@ const chore = (grainMillis: number) => {
 const make = (...grains: ReadonlyArray<number>) => {
   const chores = grains.map(chore)
   const clock = { millis: 1_000 }
-  const upkeep = new LeaderChores(chores.map(({ self }) => self), () => clock.millis)
+  const upkeep = new LeaderChores(chores.map(({ self }) => self), {
+    isAgreed: true,
+    nowMillis: () => clock.millis
+  })
   /** The outcome of each command is known at once. */
   const commands = (hasCommands: boolean) =>
     upkeep.next(hasCommands).map(({ command, done }) => {
@@ -132,7 +135,7 @@ describe("a leader chore", () => {
       dueMillis: () => 50,
       grainMillis: Infinity,
       elected: () => elections++
-    }], () => 1_000_000)
+    }], { isAgreed: true, nowMillis: () => 1_000_000 })
     const next = (term: number, now: number) => {
       chores.turn({ applied: 0, role: "Leader", term, now })
       for (const { done } of chores.next(BEFORE_COMMANDS)) done()
@@ -152,7 +155,7 @@ describe("a leader chore", () => {
       const asked: Array<number> = []
       const dueMillis = (millis: number) => (asked.push(millis), Infinity)
       const timed = { ...chore(Infinity).self, dueMillis, elected: () => {} }
-      const chores = new LeaderChores([timed], () => 0)
+      const chores = new LeaderChores([timed], { isAgreed: true, nowMillis: () => 0 })
       return (now: number, { applied = 0, lagTicks = 0, term = 1 } = {}) => {
         chores.turn({ applied, now, role: "Leader", term }, lagTicks)
         if (chores.mayBeDue) chores.next(WITHOUT_COMMANDS)
@@ -189,7 +192,10 @@ describe("a leader chore", () => {
     const makeClock = () => {
       const clock = { millis: 1_000 }
       const { self, state } = chore(1)
-      const chores = new LeaderChores([{ ...self, isOutdated: () => true }], () => clock.millis)
+      const chores = new LeaderChores([{ ...self, isOutdated: () => true }], {
+        isAgreed: true,
+        nowMillis: () => clock.millis
+      })
       return { clock, chores, state }
     }
 
@@ -227,7 +233,7 @@ describe("a leader chore", () => {
   it("tells client commands of a new memory limit even while an eviction is pending", () => {
     const store = new Store()
     Machine.apply(store, Command.encodeCall(Command.words("SET", "key", "value")), 1)
-    const chores = new LeaderChores(Machine.chores(store), () => 0)
+    const chores = new LeaderChores(Machine.chores(store), { isAgreed: true, nowMillis: () => 0 })
     const limits = () =>
       chores.next(BEFORE_COMMANDS).map(({ command }) => Command.decode(command))
         .flatMap((command) => command?._tag === "Memory" ? [command.limitBytes] : [])

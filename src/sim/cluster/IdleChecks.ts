@@ -43,6 +43,10 @@ export const isDue = ({ node, replica }: Host, withinMillis: number): boolean =>
     )
 }
 
+/** Whether the log's time is ahead of this node's, so that a leader may set it back. */
+export const isTimeAhead = ({ node, replica }: Host): boolean =>
+  (replica?.machine.store?.timeMillis ?? 0) > node!.status().nowMillis!
+
 const requestsLeft = (state: State): ReadonlyArray<string> => {
   const { change, confirmedReads, deferred, forwardedReads, proposals, reads, writes } = state
   const kept = { confirmedReads, deferred, forwardedReads, proposals, reads, writes }

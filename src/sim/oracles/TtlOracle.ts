@@ -54,6 +54,9 @@ export class TtlOracle {
         )
       }
     }
+    if (command?._tag === "ResetTime") {
+      this.#latestMillis = Math.min(this.#latestMillis, command.millis)
+    }
     this.#logMillis.set(index, this.#latestMillis)
   }
 }

@@ -125,7 +125,7 @@ describe("time", () => {
     assert.deepStrictEqual([store.keys.size, Machine.dueMillis(store)], [0, Infinity])
   })
 
-  it("is proposed only if it is later than the last one", () => {
+  it("is proposed only if it differs from the last one", () => {
     const { store } = run(5)
     assert.isUndefined(Machine.proposeTime(store, 5))
     assert.deepStrictEqual(Machine.proposeTime(store, 6), encode(6))
