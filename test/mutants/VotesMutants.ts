@@ -281,5 +281,13 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "new UnsyncedLimit()",
     replace: "{ bytes: Infinity, synced: () => {} }",
     test: { file: "node/SlowDisks.medium.test.ts", name: "while it writes a snapshot" }
+  },
+  {
+    id: "V39",
+    title: "A majority that has lost its data folders elects a leader",
+    source: "analysis",
+    file: "raft/election/Election.ts",
+    find: "else if (!lacksFounder(next)) startElection(step)",
+    replace: "else startElection(step)"
   }
 ]

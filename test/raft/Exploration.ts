@@ -20,6 +20,7 @@ const CALM_TICKS = 40 * ELECTION_TICKS
 export class Exploration {
   readonly #dice: Dice
   readonly #cluster: Cluster
+  readonly #founders: ReadonlyArray<NodeId>
   readonly #oracles = new Oracles()
   /** Ticks that pass on other nodes during one tick of this node. */
   readonly #slowness = new Map<NodeId, number>()
@@ -29,7 +30,7 @@ export class Exploration {
   constructor(seed: number) {
     const dice = new Dice(seed)
     this.#dice = dice
-    const members = Swarm.drawMembers(dice)
+    const members = this.#founders = Swarm.drawMembers(dice)
     const ids = [...members, ...Swarm.drawSpares(dice)]
     for (const id of ids) this.#slowness.set(id, dice.chance(0.3) ? dice.between(2, 5) : 1)
     const limits = Swarm.drawLimits(dice)
@@ -45,6 +46,8 @@ export class Exploration {
   /** Throws if an invariant is violated. The result tells how much has happened. */
   run(): Oracles {
     const weights = Swarm.drawWeights(this.#dice)
+    // The first election needs all voters, so faults from the start would leave most runs idle.
+    if (this.#dice.chance(0.7)) this.#settle(this.#cluster.all, "at the start")
     for (let moves = this.#dice.between(50, 400); moves > 0; moves--) {
       this.#move(this.#dice.weighted(weights))
     }
@@ -242,10 +245,12 @@ export class Exploration {
   /**
    * Whether these nodes are a majority of every configuration that may be in use now or later:
    * those that any node holds and that may still be committed, and the ones that follow when
-   * learners become voters.
+   * learners become voters. If none of them has an entry, they need all initial members.
    */
   #suffice(core: ReadonlyArray<Shell>): boolean {
     const ids = core.map(({ config: { id } }) => id)
+    const isFounded = core.some(({ disk }) => disk.entries.length > 0)
+    if (!isFounded && !this.#founders.every((id) => ids.includes(id))) return false
     const possible = this.#cluster.all
       .flatMap(({ handedOut, state }) => [
         state.configuration,

@@ -268,9 +268,9 @@ describe("Figure 2, rules for candidates", () => {
   })
 
   it("if election timeout elapses, start new election", () => {
-    const start = run(candidate(), persisted(1))[0]
-    const [state] = run(start, tick(20), receive("n2", preVoteResponse(1, 2)))
-    equal([state.role, state.term], ["Candidate", 2])
+    const start = run(candidate({ term: 1, log: [1] }), persisted(1))[0]
+    const [state] = run(start, tick(20), receive("n2", preVoteResponse(2, 3)))
+    equal([state.role, state.term], ["Candidate", 3])
   })
 })
 

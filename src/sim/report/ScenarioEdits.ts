@@ -5,7 +5,6 @@
 import { Struct } from "effect"
 import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
 import * as State from "../../raft/State.js"
-import * as Damage from "../faults/Damage.js"
 import type { Fault, FaultKind, Operation, Scenario, Target } from "../faults/Scenario.js"
 import type { Violation } from "./Report.js"
 
@@ -219,15 +218,6 @@ const renumbered = (
   if (trouble._tag !== "ChangeMembers") return { ...trouble, node } as FaultKind
   const order = trouble.order.flatMap((each) => newNumbers.get(each) ?? [])
   return { ...trouble, node, order }
-}
-
-/**
- * Whether the cluster must survive the faults. It must if fewer than half of the members have disks
- * that lose synced data. Removing nodes can make a scenario unsurvivable.
- */
-export const isSurvivable = (scenario: Scenario): boolean => {
-  const members = scenario.nodes - scenario.spares
-  return members > 0 && 2 * Damage.nodesOf(scenario).size < members
 }
 
 export const changes = (before: Scenario, after: Scenario): boolean =>

@@ -14,6 +14,7 @@ import type { Application } from "../Application.js"
 import type { Decision, DecisionLog } from "../engine/DecisionLog.js"
 import * as Decisions from "../engine/DecisionLog.js"
 import { Recorder } from "../engine/Recorder.js"
+import * as Damage from "../faults/Damage.js"
 import type { Scenario } from "../faults/Scenario.js"
 import * as Simulation from "../Simulation.js"
 import { ddmin } from "./Ddmin.js"
@@ -155,7 +156,7 @@ class Search {
    * whether the failure has occurred.
    */
   edit(scenario: Scenario): boolean {
-    if (!ScenarioEdits.isSurvivable(scenario)) return false
+    if (!Damage.isSurvivable(scenario)) return false
     if (this.#choices > 0 && this.#defaultFailures < DEFAULT_FAILURES_LIMIT) {
       if (this.attempt(scenario, Decisions.make())) {
         this.#defaultFailures = 0
@@ -259,7 +260,7 @@ const removeLargeParts = (search: Search): void => {
  */
 const editWithRotations = (search: Search, scenario: Scenario): boolean => {
   if (search.edit(scenario)) return true
-  if (!ScenarioEdits.isSurvivable(scenario)) return false
+  if (!Damage.isSurvivable(scenario)) return false
   const all = Decisions.decisions(search.best.decisions)
   for (let rotation = 1; rotation < ROTATIONS; rotation++) {
     const at = Math.floor(all.length * rotation / ROTATIONS)

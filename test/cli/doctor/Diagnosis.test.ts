@@ -46,6 +46,11 @@ describe("the reason for no leader", () => {
       silent("n2"),
       { ...leaderless("n3", ["n2"]), isVoter: false }
     ]],
+    ["n3 cannot be reached. A new cluster needs all its members", [
+      leaderless("n1", ["n3"], { current_index: "0" }),
+      leaderless("n2", ["n3"], { current_index: "0" }),
+      silent("n3")
+    ]],
     ["n1 and n2 run, but none is connected to a quorum", [
       leaderless("n1", ["n2", "n3"]),
       leaderless("n2", ["n1", "n3"]),

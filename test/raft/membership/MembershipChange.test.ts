@@ -16,6 +16,7 @@ import {
   applied,
   apply,
   becameFollower,
+  candidate,
   change,
   configured,
   counts,
@@ -235,8 +236,7 @@ describe("a membership change", () => {
   })
 
   it("is refused until the leader has committed an entry of its term (Ongaro 2015)", () => {
-    const [elected] = run(node(), tick(15), receive("n2", preVoteResponse(0, 1)))
-    const [fresh] = run(elected, persisted(1), receive("n2", voteResponse(1)))
+    const [fresh] = run(candidate(), persisted(1), receive("n2", voteResponse(1)))
     equal(actionsOf(fresh, change(7, { add: ["m1"] })), [refused(7, "NotReady")])
   })
 

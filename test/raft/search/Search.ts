@@ -193,9 +193,11 @@ function* endings(world: World): Generator<World> {
 
 /**
  * Whether these nodes are a majority of every configuration that may be in use now or later: the
- * last committed one, later ones, and those that follow when their learners become voters.
+ * last committed one, later ones, and those that follow when their learners become voters. Nodes
+ * with empty logs elect nobody while a voter is missing.
  */
 const suffice = (rest: ReadonlyArray<Machine>, { history, machines }: World): boolean => {
+  if (rest.every(({ state }) => state.log.last === 0)) return false
   const ids = Safety.idsOf(rest)
   const known = machines.flatMap(({ state }) =>
     [...state.earlierConfigurations, state.configuration].map((configuration) => {

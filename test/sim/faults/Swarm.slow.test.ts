@@ -105,7 +105,7 @@ describe("the scenario of a seed", () => {
 })
 
 describe("a scenario with disk damage", () => {
-  it("damages the disks of less than half of the nodes, each once", () => {
+  it("damages less than half of the disks or only wipes some, each once", () => {
     always((scenario) => {
       const damaged = faultKinds(scenario).flatMap((trouble) =>
         trouble._tag === "Rot" || trouble._tag === "Misdirect" || trouble._tag === "Wipe" ||
@@ -113,7 +113,9 @@ describe("a scenario with disk damage", () => {
           ? [trouble.node]
           : []
       )
-      return 2 * damaged.length < scenario.nodes - scenario.spares &&
+      const wipes = faultKinds(scenario).filter(({ _tag }) => _tag === "Wipe").length
+      const factor = wipes === damaged.length ? 1 : 2
+      return factor * damaged.length < scenario.nodes - scenario.spares &&
         new Set(damaged).size === damaged.length
     })
   })

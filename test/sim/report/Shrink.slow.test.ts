@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { FastCheck as fc } from "effect"
 import type { Application } from "../../../src/sim/Application.js"
 import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
+import * as Damage from "../../../src/sim/faults/Damage.js"
 import type { Scenario } from "../../../src/sim/faults/Scenario.js"
 import { ddmin } from "../../../src/sim/report/Ddmin.js"
 import type { Report } from "../../../src/sim/report/Report.js"
@@ -234,15 +235,13 @@ describe("a scenario", () => {
     assert.deepStrictEqual(after.operations.slice(0, 3).map(({ node }) => node), [0, 1, 1])
   })
 
-  it("is not fair if half of the disks lose durable data", () => {
-    const faults = [0, 0, 1].map((node) => ({
-      atMicros: 1,
-      forMicros: 1,
-      trouble: { _tag: "Wipe", node } as const
-    }))
-    assert.isTrue(ScenarioEdits.isSurvivable(scenario({ nodes: 5, faults })))
-    assert.isFalse(ScenarioEdits.isSurvivable(scenario({ nodes: 4, faults })))
-    assert.isTrue(ScenarioEdits.isSurvivable(scenario({ nodes: 3, faults: faults.slice(0, 2) })))
+  it("is not fair if half of the disks are damaged, or if all are wiped", () => {
+    const isFair = (_tag: "Rot" | "Wipe", damaged: ReadonlyArray<number>, nodes: number) => {
+      const faults = damaged.map((node) => ({ atMicros: 1, forMicros: 1, trouble: { _tag, node } }))
+      return Damage.isSurvivable(scenario({ nodes, faults }))
+    }
+    assert.deepStrictEqual([5, 4].map((nodes) => isFair("Rot", [0, 0, 1], nodes)), [true, false])
+    assert.deepStrictEqual([3, 2].map((nodes) => isFair("Wipe", [0, 0, 1], nodes)), [true, false])
   })
 
   it("cannot be simplified again after all simplifications", () => {
