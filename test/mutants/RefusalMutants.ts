@@ -12,7 +12,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A server that closes refuses a blocking command whose pop is in the log",
     source: "analysis",
     application: "redis",
-    file: "redis/server/Connection.ts",
+    file: "redis/server/UnansweredRequests.ts",
     find: "request.kind !== \"Local\" && request.kind !== \"Read\"",
     replace: "request.kind !== \"Local\" && request.kind !== \"Read\" && request.kind !== \"Wait\"",
     test: when("closes its server")

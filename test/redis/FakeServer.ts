@@ -17,9 +17,13 @@ const listen: Listener["Type"]["listen"] = ({ accept }) =>
   Effect.orDie(Transport.listen({ host: HOST, port: 0, allowHalfOpen: true }, accept, () => {}))
 
 /** Unlike the server of `serve`, this one sleeps on the clock of the test. */
-export const serveOnTestClock = (node: FakeNode, options: Partial<Serving.Options> = {}) =>
+export const serveOnTestClock = (
+  node: FakeNode,
+  options: Partial<Serving.Options> = {},
+  loop = EventLoopLive.service
+) =>
   Serving.make({ ...OPTIONS, ...options }).pipe(
-    Effect.provideService(EventLoop, EventLoopLive.service),
+    Effect.provideService(EventLoop, loop),
     Effect.provideService(Listener, { listen }),
     Effect.provide(node.layer)
   )

@@ -21,7 +21,7 @@ export const WORKERS_MILLIS = 200
 /** How long a closing server waits for pending replies. */
 export const CLOSE_GRACE_MILLIS = 2_000
 
-/** How long a closing server serves on at most, for workers and pipelines together. */
+/** How long a closing server serves on at most, for all these reasons together. */
 export const SERVING_MILLIS = 2_500
 
 /** All waits end by this time, so that the process exits within 5 s, after a last sync. */
@@ -30,8 +30,10 @@ export const CLOSING_MILLIS = 4_000
 export const POLL_MILLIS = 10
 
 /**
- * Closes the server. It first serves on for workers, and then until the pipelines that it has begun
- * are finished. Connections stay open while the node hands over its leadership, and for
+ * Closes the server. It first serves on for workers, then for the open writes of go-redis
+ * (Handover.ts), and then until the pipelines that it has begun are finished.
+ *
+ * Connections stay open while the node hands over its leadership, and for
  * `LINGER_MILLIS` more, but new requests are left unanswered. The remaining connections then have
  * `CLOSE_GRACE_MILLIS` to receive pending replies. After that, each pending write is answered with
  * what is known of its outcome, and the connection is closed.
@@ -42,7 +44,7 @@ export const close = (
   connections: ReadonlySet<Connection>
 ): Effect.Effect<void> =>
   Effect.gen(function*() {
-    const { node, server: { waiters }, writes } = shared
+    const { handover, node, server: { waiters }, writes } = shared
     const clock = yield* Effect.clock
     const beganMillis = monotonicMillis(clock)
     const leftOf = (millis: number): number => beganMillis + millis - monotonicMillis(clock)
@@ -55,7 +57,9 @@ export const close = (
 
     waiters.stopPops()
     yield* serveWhile(() => connections.size > 0 && waiters.hasPopped(WORKERS_MILLIS))
+    yield* serveWhile(() => !handover.mayBegin())
     shared.isClosing = true
+    handover.close()
     yield* serveWhile(() => [...connections].filter((each) => each.finishPipeline()).length > 0)
 
     const closed = yield* Deferred.make<void>()

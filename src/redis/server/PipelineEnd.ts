@@ -17,6 +17,8 @@ export class PipelineEnd {
   isAwaited = false
   /** The polls of the closing server since the last turn of the connection. */
   quietPolls = 0
+  /** Whether the next request has arrived together with a write that has started. */
+  isBehindWrite = false
   #pieceBytes = 0
   /** Whether a request of this piece has started, and more has followed it. */
   #isPipelined = false
@@ -27,7 +29,8 @@ export class PipelineEnd {
     this.#isPipelined &&= hasInput
   }
 
-  started(hasMore: boolean): void {
+  started(isWrite: boolean, hasMore: boolean): void {
+    this.isBehindWrite = hasMore && (this.isBehindWrite || isWrite)
     this.#isPipelined ||= hasMore
   }
 

@@ -79,6 +79,7 @@ class Stage {
     return {
       write: (command, answer) => ask(command, answer),
       read: (answer) => ask(undefined, answer),
+      transferGate: { mayBegin: () => true },
       hold: () => {
         throw new Error("clients do not ask for it")
       },
