@@ -76,7 +76,7 @@ describe("a clock that is a day ahead", () => {
     await until(async () => await send(n1, "GET", "lock") === null)
   })
 
-  it("stops expiry on a single node, until reset-time", async () => {
+  it("stops expiry on a single node, which reset-time repairs at once", async () => {
     const [node] = (await Cluster.start({ size: 1, program: DEFECTIVE })).nodes as [Node]
     await setClock(node, true)
     await send(node, "SET", "any", "1")
@@ -87,6 +87,16 @@ describe("a clock that is a day ahead", () => {
     await send(node, "SET", "lock", "mine", "PX", "50")
     await until(async () => await send(node, "GET", "lock") === null)
     expect((await run(`reset-time ${at(node)}`)).text).toMatch("nothing was changed")
+  })
+
+  it("lets keys expire again without an operator, after it is corrected", async () => {
+    const [node] = (await Cluster.start({ size: 1, program: DEFECTIVE })).nodes as [Node]
+    await setClock(node, true)
+    await send(node, "SET", "any", "1")
+    await setClock(node, false)
+    await node.program.said(/log's time is no longer ahead/)
+    await send(node, "SET", "code", "123456", "PX", "50")
+    await until(async () => await send(node, "GET", "code") === null)
   })
 })
 

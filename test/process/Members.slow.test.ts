@@ -2,7 +2,7 @@
  * Membership changes while clients write. The tests carry out all procedures of docs/operations.md.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { rmSync } from "node:fs"
+import { renameSync, rmSync } from "node:fs"
 import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
 import { Load } from "./Load.js"
@@ -106,6 +106,29 @@ describe("a cluster of processes", () => {
     await load.more(A_WHILE)
     await load.stop()
     await load.verify()
+  })
+})
+
+describe("a majority that lost its data folders", () => {
+  it("elects no leader, says why, and serves the data when the folders are back", async () => {
+    const cluster = await Cluster.start()
+    const keeper = await cluster.leader()
+    const emptied = cluster.others(keeper)
+    await keeper.ask((client) => client.send("SET", "balance", "100"))
+    for (const node of emptied) {
+      await node.end("SIGKILL")
+      renameSync(node.folder, `${node.folder}.away`)
+    }
+    const why = new RegExp(`no connection to ${keeper.id}\\..*A new cluster needs all its members`)
+    await Promise.all(emptied.map((node) => node.launch().said(why)))
+    for (const node of emptied) {
+      await node.end("SIGKILL")
+      rmSync(node.folder, { recursive: true })
+      renameSync(`${node.folder}.away`, node.folder)
+    }
+    await cluster.complete()
+    assert.strictEqual(await keeper.ask((client) => client.send("GET", "balance")), "100")
+    await cluster.stop()
   })
 })
 

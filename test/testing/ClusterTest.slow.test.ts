@@ -3,6 +3,7 @@ import { Clock, Effect, Layer, Option, Ref, Schedule, Stream } from "effect"
 import { randomFillSync } from "node:crypto"
 import { stat } from "node:fs"
 import { vi } from "vitest"
+import * as Lease from "../../src/cache/Lease.js"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
@@ -135,6 +136,18 @@ describe("a program that waits for something real", () => {
 })
 
 describe("a test", () => {
+  it.each(["partition", "crash"] as const)(
+    "has all commands if it begins with a %s",
+    (fault) =>
+      ClusterTest.run(
+        { seeds: 5 },
+        Effect.gen(function*() {
+          yield* ClusterTest[fault]("n3")
+          yield* ClusterTest.on(yield* ClusterTest.leader, Lease.hold("job", () => Effect.void))
+        })
+      )
+  )
+
   it("cuts nodes off and heals the cluster", () =>
     ClusterTest.run(
       {},
