@@ -40,6 +40,15 @@ export interface TlsSettings<S = string> {
   readonly crl?: Pem | ReadonlyArray<Pem> | undefined
 }
 
+/** How a server checks the certificates of clients, if it has no `caFile`. */
+export interface TlsServerSettings<S = string> extends TlsSettings<S> {
+  /** The CA certificates with which the server verifies clients. It demands none by itself. */
+  readonly ca?: Pem | ReadonlyArray<Pem> | undefined
+  /** Demands a certificate from a CA in `ca`, unless `rejectUnauthorized` is false. */
+  readonly requestCert?: boolean | undefined
+  readonly rejectUnauthorized?: boolean | undefined
+}
+
 /** TLS settings of the side that opens the connection. */
 export interface TlsClientSettings<S = string> extends TlsSettings<S> {
   /** The name that the certificates of all nodes must have. Default: the host of each address. */
@@ -48,9 +57,7 @@ export interface TlsClientSettings<S = string> extends TlsSettings<S> {
   readonly checkServerIdentity?:
     | ((host: string, certificate: PeerCertificate) => Error | undefined)
     | undefined
-  /**
-   * The certificate of a node is always verified against the CAs, so `false` only causes a warning.
-   */
+  /** The certificate of a node is always verified against the CAs, so `false` is an error. */
   readonly rejectUnauthorized?: boolean | undefined
   readonly ALPNProtocols?: ReadonlyArray<string> | undefined
   readonly minDHSize?: number | undefined

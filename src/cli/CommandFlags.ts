@@ -25,7 +25,7 @@ const folder = Flag.text("FOLDER")
 const nodes = Flag.integer(1, Members.MEMBERS_LIMIT)
 const user = { ...Flag.text("NAME"), default: Users.DEFAULT_USER }
 const secret = { ...Flag.text("PASSWORD"), isSecret: true } as const
-const listen = { ...OptionTable.peerAddress, ignoresEmpty: true }
+const listen = { ...OptionTable.peerAddress, mayBeEmpty: true } as const
 const redisAddress = {
   ...Flag.address("HOST:REDIS-PORT"),
   default: { host: "127.0.0.1", port: 6379 }
@@ -36,10 +36,8 @@ const LEAST_TIMEOUT_MILLIS = 500
 
 /** The flags of a node that are no options of an embedded node. */
 export const ofProcess = {
-  // An empty value is an error, so that an unset variable of a script does not turn encryption off.
   clusterSecretFile: {
     ...file,
-    ignoresEmpty: false,
     section: "cluster",
     help: `a secret for all nodes, from "openssl rand -hex 32". It encrypts and authenticates ` +
       "the traffic between them. A second line is accepted, too, while the secret changes"
@@ -84,7 +82,6 @@ export const ofProcess = {
     ...Flag.within(Kinds.time, LEAST_TIMEOUT_MILLIS, REQUEST_TIMEOUT_MILLIS),
     placeholder: "MS",
     default: REQUEST_TIMEOUT_MILLIS,
-    warnsOfVariable: true,
     section: "tuning",
     help: "time limit for requests of clients"
   },
@@ -111,16 +108,10 @@ export const ofTls = Flags.ofOptions(TlsOptions.server)
 
 export const node: Flags.Table = Flags.byName(ofOptions, ofJoin, ofProcess, ofServer, ofTls)
 
-const parseUrls = (text: string): Either.Either<RedisUrl.List["urls"], string> =>
-  Either.flatMap(
-    RedisUrl.parseList(text),
-    ({ urls, warnings: [wrong] }) => wrong === undefined ? Either.right(urls) : Either.left(wrong)
-  )
-
 /** For the commands that ask a running node. */
 export const operate = {
   at: {
-    ...Flag.refine(Flag.anyText(redisAddress.placeholder!), parseUrls),
+    ...Flag.refine(Flag.anyText(redisAddress.placeholder!), RedisUrl.parseList),
     default: [redisAddress.default],
     otherwise: Members.formatAddress(redisAddress.default),
     help: "where the node serves Redis clients, or a URL: redis://, or rediss:// for TLS. All " +
@@ -135,8 +126,7 @@ export const operate = {
   json: { ...Flag.toggle, help: "print one line of JSON" },
   password: secret,
   requirepass: secret,
-  requirepassFile: file,
-  users: file
+  requirepassFile: file
 } satisfies Flags.Table
 
 /** A plain number is milliseconds, as in all flags. But `--wait 30` is meant as seconds. */
@@ -147,7 +137,6 @@ export const doctor = {
   ...operate,
   wait: {
     ...Flag.quantity("DURATION", "a time with its unit, such as 30s,", toWaitMillis),
-    warnsOfVariable: true,
     help: "wait so long, such as 30s, for the cluster to become healthy"
   },
   compare: { ...Flag.toggle, help: "first compare the data of all members, and wait for that" }
@@ -239,7 +228,7 @@ export const importing = {
   fromTlsKey: { ...file, help: "private key of --from-tls-cert" },
   follow: { ...Flag.toggle, help: "go on copying the keys that change, until Ctrl-C" },
   clusters: {
-    ...Flag.refine(Flag.text("LIST"), parseUrls),
+    ...Flag.refine(Flag.text("LIST"), RedisUrl.parseList),
     help: "if --at is Envoy: the address or URL of one node of each cluster behind it"
   },
   ...Struct.omit(operate, "json")

@@ -71,7 +71,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     process.on("SIGHUP", () => {})
     const given = yield* Flags.given(argv, CommandFlags.dev)
     const { data, http, logLevel, memory, nodes, port } = yield* Flags.read(CommandFlags.dev, given)
-    if (memory) yield* Flags.warnOfUnused(given, ["data"], "--memory uses no folder")
+    if (memory) yield* Flags.refuseUnused(given, ["data"], "--memory uses no folder")
     else yield* warnOfOtherSize(data, nodes)
     yield* Effect.gen(function*() {
       const startedAt = yield* monotonicNow

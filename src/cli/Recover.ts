@@ -4,7 +4,7 @@
  * Without `--force` it changes nothing, and only reports which members still answer and what may be
  * lost.
  */
-import { Data, Effect, Either, Struct } from "effect"
+import { Data, Effect, Either } from "effect"
 import * as Path from "node:path"
 import { isVerdict } from "../kv/scripts/Trial.js"
 import * as FolderLock from "../live/FolderLock.js"
@@ -44,10 +44,7 @@ interface OtherVoter {
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const given = yield* Flags.given(argv, CommandFlags.recover)
-    const options = yield* Flags.read(Struct.omit(CommandFlags.recover, "json"), given)
-    // RAFTCACHE_JSON does not count, because released copies of rescue.sh parse the first line.
-    const isJson = given.has("json")
+    const options = yield* Flags.ofCommand(argv, CommandFlags.recover)
     const [from, to] = [Path.resolve(options.data), Path.resolve(options.to)]
     if (!(yield* FolderReader.holds(from, DataFolder.FILE))) {
       return yield* new RecoverError({
@@ -68,7 +65,7 @@ export const run = (argv: ReadonlyArray<string>) =>
       const { before, force } = options
       if (before !== undefined) yield* requireInLog(survivor, before)
       let created: DataFolder.DataFolder | undefined = undefined
-      yield* isJson
+      yield* options.json
         ? Effect.addFinalizer(() => print(toJson(from, survivor, others, created)))
         : print(describe(from, survivor, others, before))
       yield* before === undefined
@@ -79,7 +76,7 @@ export const run = (argv: ReadonlyArray<string>) =>
       created = yield* Effect.provide(NewCluster.make(old, source, self), target).pipe(
         Effect.mapError(explainErrors(to))
       )
-      if (!isJson) yield* print(nextSteps(to, created, self))
+      if (!options.json) yield* print(nextSteps(to, created, self))
     })).pipe(Effect.mapError(explainErrors(from)))
   })
 

@@ -21,7 +21,7 @@ import * as Flags from "./Flags.js"
 
 type Options = Pick<
   Flags.Values<typeof CommandFlags.operate>,
-  "password" | "passwordFile" | "requirepass" | "requirepassFile" | "user" | "users"
+  "password" | "passwordFile" | "requirepass" | "requirepassFile" | "user"
 >
 
 const usage = (message: string) => new Flags.UsageError({ message })
@@ -87,18 +87,15 @@ const readPassword = (flag: string, file: string): Effect.Effect<string, Flags.U
     return password
   })
 
-/** Warns if the variable of the secret `name` differs from its file, which takes precedence. */
-const warnOfVariable = <A>(
+/** Fails if the variable of the secret `name` differs from its file. */
+const checkVariable = <A>(
   name: string,
   inVariable: A | undefined,
   inFile: A
-): Effect.Effect<void> =>
-  Effect.logWarning(
-    `${Flags.toVariable(name)} is ignored, because --${name}-file is set, too. Set only one`
-  ).pipe(
-    Effect.when(() => inVariable !== undefined && !isDeepStrictEqual(inVariable, inFile)),
-    Effect.asVoid
-  )
+): Effect.Effect<void, Flags.UsageError> =>
+  inVariable === undefined || isDeepStrictEqual(inVariable, inFile)
+    ? Effect.void
+    : usage(`${Flags.toVariable(name)} differs from the file of --${name}-file. Set only one`)
 
 const passwordOf = (
   name: string,
@@ -107,17 +104,16 @@ const passwordOf = (
 ): Effect.Effect<string | undefined, Flags.UsageError> =>
   file === undefined ? Effect.succeed(otherwise) : Effect.tap(
     readPassword(`--${name}-file`, file),
-    (password) => warnOfVariable(name, otherwise, password)
+    (password) => checkVariable(name, otherwise, password)
   )
 
-const defaultPasswordOf = ({ requirepass, requirepassFile }: Options) =>
-  passwordOf("requirepass", requirepassFile, requirepass)
-
 /** The users who can log in to this node. If there are none, clients need no password. */
-export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageError> =>
+export const users = (
+  options: Flags.Values<typeof CommandFlags.ofProcess>
+): Effect.Effect<Users.Users, Flags.UsageError> =>
   Effect.gen(function*() {
-    const { users: usersFile } = options
-    const password = yield* defaultPasswordOf(options)
+    const { requirepass, requirepassFile, users: usersFile } = options
+    const password = yield* passwordOf("requirepass", requirepassFile, requirepass)
     // The rules of users need all commands, which the other functions of this file do not.
     const UsersFile = yield* Effect.promise(() => import("../redis/acl/UsersFile.js"))
     const found = yield* Effect.mapError(
@@ -131,23 +127,31 @@ export const users = (options: Options): Effect.Effect<Users.Users, Flags.UsageE
 /**
  * The credentials for requests to another node: `--user` with `--password-file`. Without that
  * password, logs in as "default" with `--requirepass-file`. All nodes have the same password for
- * "default".
+ * "default". A login on the command line replaces the variables, which may be for another command.
  */
 export const credentials = (
   options: Options,
+  given: Flags.Given,
   urls: ReadonlyArray<RedisUrl>
 ): Effect.Effect<Credentials | undefined, Flags.UsageError> =>
   Effect.gen(function*() {
-    const password = yield* passwordOf("password", options.passwordFile, options.password)
+    const login = (name: string, file: string | undefined, inVariable: string | undefined) =>
+      passwordOf(name, file, given.has(`${name}-file`) ? undefined : inVariable)
+    const isInUrls = urls.every((url) => url.password !== undefined)
+    const password = isInUrls && !given.has("password-file")
+      ? undefined
+      : yield* login("password", options.passwordFile, options.password)
     if (password !== undefined) return { user: options.user, password }
     if (options.user !== Users.DEFAULT_USER && !urls.some(({ user }) => user === options.user)) {
-      yield* Effect.logWarning(
-        "--user is ignored, because its password is missing. Give --password-file or " +
-          "RAFTCACHE_PASSWORD"
-      )
+      const why = "it has no password in --password-file or RAFTCACHE_PASSWORD"
+      yield* Flags.refuseUnused(given, ["user"], why)
     }
-    if (urls.every((url) => url.password !== undefined)) return undefined
-    const defaultPassword = yield* defaultPasswordOf(options)
+    if (isInUrls) return undefined
+    const defaultPassword = yield* login(
+      "requirepass",
+      options.requirepassFile,
+      options.requirepass
+    )
     return defaultPassword === undefined
       ? undefined
       : { user: Users.DEFAULT_USER, password: defaultPassword }
@@ -165,7 +169,7 @@ export const ofCluster = (
       ClusterSecret.parse(text),
       (why) => usage(`${flag}: ${why}`)
     )
-    yield* warnOfVariable("cluster-secret", clusterSecret, lines)
+    yield* checkVariable("cluster-secret", clusterSecret, lines)
     return lines
   })
 
@@ -174,9 +178,9 @@ export const hash = (argv: ReadonlyArray<string>): Effect.Effect<void, Flags.Usa
   Effect.gen(function*() {
     // They are not quoted, because one may be the password.
     if (argv.length > 0) {
-      yield* Effect.logWarning(
-        "the arguments are ignored, because the password is read from the standard input. Usage: " +
-          "raftcache hash-password < FILE"
+      return yield* usage(
+        "hash-password takes no arguments, because it reads the password from the standard " +
+          "input. Usage: raftcache hash-password < FILE"
       )
     }
     const text = yield* read("the standard input", "-")

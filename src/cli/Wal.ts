@@ -44,14 +44,14 @@ export const run = (
     const { from, json, lines, to } = options
     const folder = Path.resolve(options.data)
     if (action === "replay" || action === "keys") {
-      yield* Flags.warnOfUnused(given, ["from", "lines", "json"], `${action} takes only --to`)
+      yield* Flags.refuseUnused(given, ["from", "lines", "json"], `${action} takes only --to`)
       return yield* WalReplay.run(action, to).pipe(
         Effect.provide(FolderReader.layer(folder)),
         Effect.mapError(unreadable(folder))
       )
     }
     if (action === "verify") {
-      yield* Flags.warnOfUnused(given, ["from", "to", "lines"], "verify checks the whole log")
+      yield* Flags.refuseUnused(given, ["from", "to", "lines"], "verify checks the whole log")
     }
     const range = from === undefined && to === undefined
       ? undefined

@@ -45,7 +45,7 @@ export const withRequestOptions =
     Effect.flatMap(
       CurrentOptions,
       (outer) =>
-        isObject(options) && Object.keys(options).every((name) => REQUEST_OPTIONS.includes(name))
+        isObject(options) && Object.entries(options).every(isRequestOption)
           ? Effect.provideService(self, CurrentOptions, {
             reads: options.reads ?? outer.reads,
             timeout: options.timeout ?? outer.timeout
@@ -53,7 +53,8 @@ export const withRequestOptions =
           : Effect.die(new CacheError.Invalid({ message: NO_OPTIONS }))
     )
 
-const REQUEST_OPTIONS = ["reads", "timeout", "signal"]
+const isRequestOption = ([name, value]: readonly [string, unknown]): boolean =>
+  value === undefined || name === "reads" || name === "timeout"
 
 const NO_OPTIONS = `these are not options of requests. Pass { reads: "stale", timeout: "1 second" }`
 

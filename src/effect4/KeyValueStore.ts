@@ -1,6 +1,7 @@
 /** The cache as the `KeyValueStore` of Effect 4, like adapters/effect/Platform.ts for Effect 3. */
 import { Effect, Layer, Option, Result, Stream } from "effect-4"
 import type * as Upstream from "effect-4/persistence/KeyValueStore"
+import * as OptionNames from "../api/OptionNames.js"
 import type { Value } from "../promise/index.js"
 import * as Adapter from "./Adapter.js"
 import { Invalid } from "./CacheError.js"
@@ -79,9 +80,10 @@ export const layerKeyValueStore = (
   options: StoreOptions
 ): Layer.Layer<Upstream.KeyValueStore, Invalid, RaftCache> =>
   Layer.unwrap(Effect.gen(function*() {
-    if (typeof options?.prefix !== "string" || Object.keys(options).length > 1) {
-      return yield* new Invalid({ message: NO_OPTIONS })
-    }
+    const message = typeof options?.prefix === "string"
+      ? OptionNames.mistakeIn("layerKeyValueStore", options, ["prefix"])
+      : NO_OPTIONS
+    if (message !== undefined) return yield* new Invalid({ message })
     const upstream = yield* Effect.promise(() => import("effect-4/persistence/KeyValueStore"))
     const store = makeStore(upstream, yield* Adapter.patient, options.prefix)
     return Layer.succeed(upstream.KeyValueStore, store)

@@ -38,16 +38,16 @@ export const make =
       getMany: FastPaths.read(parts, converter.valuesLookup, optionals),
       getAndTouch: (key, ttl, options) =>
         run(optional(collection.getAndTouch(key, ttl)), options, Forms.plain),
-      set: (key, value, options) => run(collection.set(key, value, options), options),
+      set: (key, value, options) => run(collection.set(key, value, Forms.own(options)), options),
       setIfAbsent: (key, value, options) =>
-        run(collection.setIfAbsent(key, value, options), options),
+        run(collection.setIfAbsent(key, value, Forms.own(options)), options),
       setMany: (entries, options) => run(collection.setMany(entries), options, Forms.setMany),
       delete: (key, options) => run(collection.delete(key), options, Forms.plain),
       modify: (key, change, options) =>
         run(optional(collection.modify(key, change)), options, Forms.modify),
       getOrSet: FastPaths.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),
       entries: (prefix, options) => iterate(collection.entries(prefix), options, Forms.read),
-      changes: (options) => follow(collection.changes(options), options),
+      changes: (options) => follow(collection.changes(Forms.own(options)), options),
       in: inside(collection)
     }
   }

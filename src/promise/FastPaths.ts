@@ -156,7 +156,7 @@ export const getOrSet = <A, Options extends object | undefined>(
   const sync = (key: string, make: Compute<A>, given: Options): Direct.Answer<A> => {
     const options = accepted(given)
     if (options === undefined || typeof make !== "function") return undefined
-    const call = callOf(key, given)
+    const call = callOf(key, Forms.own(given))
     if (Either.isLeft(call)) return undefined
     const hit = GetOrSet.hitNow(requests, call.right, clock, options.reads)
     return Option.isSome(hit) ? hit : undefined
@@ -166,7 +166,7 @@ export const getOrSet = <A, Options extends object | undefined>(
     if (hit !== undefined) return hit.value
     const effect = Effect.flatMap(
       Calls.compute(make, pending),
-      (make) => effectOf(key, make, given)
+      (make) => effectOf(key, make, Forms.own(given))
     )
     return await pending.count("loading", () => runUncounted(effect, given))
   }
@@ -175,7 +175,7 @@ export const getOrSet = <A, Options extends object | undefined>(
 
 export const set =
   ({ pending, requests, run, timer }: Parts): RaftCache["set"] => async (key, value, given) => {
-    const command = KeyRequests.setCommand(key, value, given)
+    const command = KeyRequests.setCommand(key, value, Forms.own(given))
     const options = accepted(given)
     if (Either.isLeft(command) || !needsNoFiber(options)) {
       return (await run(Effect.flatMap(command, requests.write), given)).index

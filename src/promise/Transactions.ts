@@ -3,6 +3,7 @@
  * returns its result, or throws an error to cancel the transaction.
  */
 import { Duration, Either, Option } from "effect"
+import * as Forms from "../cache/CallOptions.js"
 import type * as Transactions from "../cache/Transaction.js"
 import * as Transaction from "../cache/Transaction.js"
 import type { Calls } from "./Calls.js"
@@ -53,6 +54,6 @@ export const make = ({ run }: Calls): RaftCache["transaction"] => (body, options
       // `await`.
       result.then(undefined, () => {})
       throw new TypeError(ASYNCHRONOUS)
-    }, options),
+    }, Forms.own(options)),
     options
   )

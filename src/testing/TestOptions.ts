@@ -1,4 +1,5 @@
 /** Checks the options that the tests of all entry points have. A wrong one throws a RangeError. */
+import * as OptionNames from "../api/OptionNames.js"
 import { MEMBERS_LIMIT } from "../service/Members.js"
 
 /** The environment variable that sets the seed of all tests that do not set their own. */
@@ -13,6 +14,24 @@ export interface Seeds {
   readonly seed?: number | undefined
   readonly seeds?: number | readonly [from: number, to: number] | undefined
 }
+
+/** An option that is misspelt is an error, because the test would test less. */
+export const checkNames = <O>(
+  owner: string,
+  given: O,
+  names: ReadonlyArray<keyof O & string>
+): void => {
+  const mistake = OptionNames.mistakeIn(owner, given, names)
+  if (mistake !== undefined) throw new RangeError(mistake)
+}
+
+export const isOn = (name: string, given: boolean = false): boolean => {
+  if (typeof given === "boolean") return given
+  throw new RangeError(`${name} is ${JSON.stringify(given)}. Pass true or false`)
+}
+
+/** The options of `checkMachine`. */
+export const OF_CHECK = ["command", "invariants", "seeds", "shrinkRuns"] as const
 
 const checkedSeed = (seed: number): number => {
   if (Number.isSafeInteger(seed)) return seed

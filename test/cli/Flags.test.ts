@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either, Logger } from "effect"
+import { Effect, Either } from "effect"
 import { afterEach, vi } from "vitest"
 import * as CommandFlags from "../../src/cli/CommandFlags.js"
 import * as Flags from "../../src/cli/Flags.js"
@@ -118,19 +118,23 @@ describe("a variable as people save it", () => {
     assert.notInclude(warnings.join(), "marker")
   })
 
-  it("still starts a node if it has a request timeout that the flag refuses", () => {
-    const { value, warnings } = peek("request-timeout", "30s")
-    assert.strictEqual(value, 5_000)
-    assert.match(warnings.join(), /RAFTCACHE_REQUEST_TIMEOUT is ignored.*500 to 5000/)
-  })
+  const refused = (name: string, text: string): string => {
+    vi.stubEnv(Flags.toVariable(name), text)
+    const values = Flags.peek({ [name]: CommandFlags.node[name]! }, new Map())
+    return Either.getOrThrow(Either.flip(values)).message
+  }
+
+  it("is refused if the flag refuses its value", () =>
+    assert.match(refused("request-timeout", "30s"), /500 to 5000.*RAFTCACHE_REQUEST_TIMEOUT/))
 
   it.each(["requirepass", "requirepass-file", "users", "tls-cert", "tls-ca", "data"])(
-    "causes a warning if it is empty: %s",
-    (name) => {
-      const { value, warnings } = peek(name, "")
-      assert.isUndefined(value)
-      assert.include(warnings.join(), `${Flags.toVariable(name)} is empty`)
-    }
+    "is refused if it is empty: %s",
+    (name) => assert.match(refused(name, ""), /is empty.*check that the variable is set/)
+  )
+
+  it.each(["peers", "join", "listen", "replaces"])(
+    "is not set if a template for all nodes leaves it empty: %s",
+    (name) => assert.deepStrictEqual(peek(name, ""), { value: undefined, warnings: [] })
   )
 
   it("is left to the command that can read it", () => {
@@ -138,19 +142,41 @@ describe("a variable as people save it", () => {
     assert.strictEqual(peek("from", "7", CommandFlags.wal).value, 7)
   })
 
+  const mistakeIn = (variable: string, value: string): string => {
+    // The variables that steer this test run are not under test.
+    for (const name of Object.keys(process.env).filter((name) => name.startsWith("RAFTCACHE_"))) {
+      vi.stubEnv(name, undefined)
+    }
+    vi.stubEnv(variable, value)
+    const checked = Effect.runSync(Effect.either(Flags.checkVariables(CommandFlags.all)))
+    return Either.isLeft(checked) ? checked.left.message : ""
+  }
+
   it.each([
     ["RAFTCACHE_REQUIRE_PASS", /no such variable. Did you mean RAFTCACHE_REQUIREPASS\?/],
+    ["RAFTCACHE_TLS_CA_FILE", /Did you mean RAFTCACHE_TLS_CA\?/],
+    ["RAFTCACHE_DATA_DIR", /Did you mean RAFTCACHE_DATA\?/],
+    ["RAFTCACHE_REDIS_PORT", /Did you mean RAFTCACHE_REDIS\?/],
     ["raftcache_maxmemory", /Did you mean RAFTCACHE_MAX_MEMORY\?/],
-    ["\ufeffRAFTCACHE_ID", /byte-order mark/],
-    ["RAFTCACHE_FROM_TLS_CA", /^$/]
-  ])("causes a warning if no command has it: %s", (variable, expected) => {
-    vi.stubEnv(variable, "marker")
-    const lines: Array<string> = []
-    const logger = Logger.make(({ message }) => void lines.push(String(message)))
-    const warned = Flags.warnOfVariables(CommandFlags.all)
-    Effect.runSync(Effect.provide(warned, Logger.replace(Logger.defaultLogger, logger)))
-    assert.match(lines.filter((line) => line.startsWith(variable.trim())).join(), expected)
+    ["\ufeffRAFTCACHE_ID", /byte-order mark/]
+  ])("is refused if its name is only near one of ours: %s", (variable, expected) => {
+    assert.match(mistakeIn(variable, "marker"), expected)
+    assert.notInclude(mistakeIn(variable, "marker"), "marker")
   })
+
+  it.each([
+    ["RAFTCACHE_FROM_TLS_CA", "ca.crt"],
+    ["RAFTCACHE_VERSION", "1.0.0"],
+    ["RAFTCACHE_URL", "redis://a"],
+    ["RAFTCACHE_UID", "1000"],
+    ["RAFTCACHE_SERVICE_PORT_REDIS", "6379"],
+    ["RAFTCACHE_PEERS_SERVICE_HOST", "10.0.0.1"],
+    ["RAFTCACHE_PORT_6379_TCP_ADDR", "10.0.0.1"],
+    ["RAFTCACHE_REDIS_PORT", "tcp://10.0.0.1:6379"]
+  ])(
+    "is left to another command or program: %s=%s",
+    (variable, value) => assert.isEmpty(mistakeIn(variable, value))
+  )
 })
 
 describe("the flags of a node", () => {

@@ -58,7 +58,7 @@ describe("the command line", () => {
     ["a command of Redis", ["get", "key"], /redis-cli -p 6379 get/],
     ["a value that is missing", ["status", "--at"], /--at needs a value.*variable is set/],
     ["a flag in place of a value", ["--peers", "--id", "n1"], /--peers needs a value.*is set/],
-    ["an empty value", ["--id", "n1", "--peers", ""], /--peers .*variable is set/],
+    ["an empty value", ["--id", "n1", "--peers", ""], /--peers: .*variable is set/],
     ["an empty number", ["dev", "--nodes", ""], /--nodes: .*variable is set/],
     ["a flag of Redis", ["--maxmemory", "1gb"], /Did you mean --max-memory\?/],
     ["a flag of etcd", ["--data-dir=x"], /'--data-dir'. Did you mean --data\?/],

@@ -1,6 +1,6 @@
-/** What a command is given and does not use. No command here comes as far as to a server. */
+/** A command refuses what it would not use. No command here comes as far as to a server. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { Effect, Logger } from "effect"
+import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { vi } from "vitest"
@@ -9,13 +9,12 @@ import * as Flags from "../../src/cli/Flags.js"
 import * as Program from "../../src/cli/Program.js"
 import * as SimOptions from "../../src/cli/sim/SimOptions.js"
 import * as Target from "../../src/cli/Target.js"
-import * as NodeOptions from "../../src/live/NodeOptions.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
 afterEach(() => void vi.unstubAllEnvs())
 
 /** In `line`, FILE stands for a file with a password, and MISSING for a path without a file. */
-const warningsOf = <A, E>(
+const refusalOf = <A, E extends { readonly message: string }>(
   run: (argv: ReadonlyArray<string>) => Effect.Effect<A, E>,
   line: string
 ) =>
@@ -25,11 +24,12 @@ const warningsOf = <A, E>(
     const argv = line.split(" ").map((word) =>
       /^[A-Z]+$/.test(word) ? Path.join(folder, word) : word
     )
-    const lines: Array<string> = []
-    const logger = Logger.make(({ message }) => void lines.push(String(message)))
-    yield* Effect.provide(Effect.either(run(argv)), Logger.replace(Logger.defaultLogger, logger))
-    assert.notInclude(lines.join(), "marker")
-    return lines.join("\n")
+    const text = yield* Effect.match(run(argv), {
+      onFailure: ({ message }) => message,
+      onSuccess: () => ""
+    })
+    assert.notInclude(text, "marker")
+    return text
   })
 
 const target = (argv: ReadonlyArray<string>) =>
@@ -40,35 +40,46 @@ const target = (argv: ReadonlyArray<string>) =>
 
 describe("a command of an operator", () => {
   it.scoped.each<readonly [string, RegExp]>([
-    ["--at redis://a/3", /the database 3 in the URL is ignored/],
-    ["--at redis://marker@a", /the user in the URL is ignored/],
-    ["--at redis://a --tls-ca FILE", /nothing is encrypted/],
-    ["--at redis://:marker2@a --password-file FILE", /the password .* is ignored/],
-    ["--at redis://ann@a --user bob --password-file FILE", /the user .* is ignored/],
-    ["--user ann --requirepass-file FILE", /--user is ignored/],
-    ["--password-file FILE --requirepass-file FILE", /--requirepass-file is ignored/],
-    ["--users FILE", /--users is ignored/],
+    ["--at redis://a/3", /names a database/],
+    ["--at redis://marker@a", /has a user, but no password/],
+    ["--at redis://a --tls-ca FILE", /would not be encrypted/],
+    ["--at redis://:marker2@a --password-file FILE", /another user or password/],
+    ["--at redis://ann@a --user bob --password-file FILE", /another user or password/],
+    ["--user ann --requirepass-file FILE", /--user cannot be used/],
+    ["--password-file FILE --requirepass-file FILE", /--requirepass-file cannot be used/],
+    ["--users FILE", /Unknown option '--users'/],
+    ["--tls-ca=", /--tls-ca: the value is empty/],
     ["--at a:1 --at b:1", /--at is given more than once/],
     ["--tls-ca FILE --tls-ca-cert-file MISSING", /--tls-ca is given more than once/]
   ])(
-    "warns of %s",
-    ([line, warning]) => Effect.map(warningsOf(target, line), (text) => assert.match(text, warning))
+    "refuses %s",
+    ([line, message]) => Effect.map(refusalOf(target, line), (text) => assert.match(text, message))
   )
 
   it.scoped.each([
     "--at a:1 --at a:1",
+    "--at redis://a/0",
+    "--at redis://a --requirepass-file FILE",
     "--at redis://:marker@a --user ann",
     "--at redis://ann@a --password-file FILE"
   ])("uses all of %s, and accepts the variables of a node", (line) => {
     vi.stubEnv("RAFTCACHE_USERS", "users").stubEnv("RAFTCACHE_REQUIREPASS", "other")
-    return Effect.map(warningsOf(target, line), (text) => assert.isEmpty(text))
+    if (line.includes("redis://")) vi.stubEnv("RAFTCACHE_TLS_CA", "ca.crt")
+    return Effect.map(refusalOf(target, line), (text) => assert.isEmpty(text))
   })
 
-  it.scoped("warns of a variable whose secret a file replaces", () => {
+  it.scoped("prefers the login on its command line to that of a variable", () => {
     vi.stubEnv("RAFTCACHE_PASSWORD", "marker2")
+    return Effect.map(refusalOf(target, "--password-file FILE"), (text) => assert.isEmpty(text))
+  })
+})
+
+describe("a node", () => {
+  it.scoped("refuses two different passwords", () => {
+    vi.stubEnv("RAFTCACHE_REQUIREPASS", "marker2")
     return Effect.map(
-      warningsOf(target, "--password-file FILE"),
-      (text) => assert.include(text, "RAFTCACHE_PASSWORD is ignored")
+      refusalOf(Program.command, "--id n1 --data MISSING --requirepass-file FILE"),
+      (text) => assert.include(text, "RAFTCACHE_REQUIREPASS differs from the file")
     )
   })
 })
@@ -81,34 +92,24 @@ describe("an import", () => {
     ))
 })
 
-describe("what has no effect in a mode causes a warning", () => {
-  it.scoped.each<readonly [string, ReadonlyArray<string>]>([
-    ["restore MISSING --check --data MISSING --id n1 --listen a:1", ["--data", "--id", "--listen"]],
-    ["wal verify --data MISSING --from 1 --to 2 --lines 3", ["--from", "--to", "--lines"]],
-    ["import --from MISSING --from-tls-ca FILE", ["--from-tls-ca"]],
-    ["--id n1 --data MISSING --user ann --password-file FILE", ["--user", "--password-file"]]
+describe("what has no effect in a mode is refused", () => {
+  it.scoped.each<readonly [string, string]>([
+    ["restore MISSING --check --id n1", "--id cannot be used"],
+    ["wal verify --data MISSING --to 2", "--to cannot be used"],
+    ["wal keys --data MISSING --json", "--json cannot be used"],
+    ["import --from MISSING --from-tls-ca FILE", "--from-tls-ca cannot be used"],
+    ["dev --memory --data MISSING", "--data cannot be used"],
+    ["hash-password marker", "takes no arguments"],
+    ["--id n1 --data MISSING --password-file FILE", "--password-file cannot be used"]
   ])(
     "in %s",
-    ([line, flags]) =>
-      Effect.map(
-        warningsOf(Program.command, line),
-        (text) => assert.deepStrictEqual<unknown>(text.match(/^\S+(?= is ignored)/gm), flags)
-      )
+    ([line, message]) =>
+      Effect.map(refusalOf(Program.command, line), (text) => assert.include(text, message))
   )
 
   it.scoped("in a simulation of one seed", () =>
     Effect.map(
-      warningsOf(SimOptions.read, "--seed 1 --workers 2"),
-      (text) => assert.include(text, "--workers is ignored")
+      refusalOf(SimOptions.read, "--seed 1 --workers 2"),
+      (text) => assert.include(text, "--workers cannot be used")
     ))
-
-  it.effect("in the addresses of join", () =>
-    Effect.gen(function*() {
-      const join = { at: "redis://a/2,b:1", listen: "c:1", tls: { minVersion: "TLSv1.3" } }
-      const { warnings } = yield* NodeOptions.validate({ id: "n1", data: "data", join }, "open")
-      assert.match(
-        warnings.join("\n"),
-        /^join: the database 2 .*\njoin: .* nothing is encrypted.*$/
-      )
-    }))
 })

@@ -1,4 +1,4 @@
-import { Effect, Layer, Logger, Redacted } from "effect-4"
+import { Effect, Layer, Redacted } from "effect-4"
 import { mkdtemp, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -6,19 +6,20 @@ import { assert, it, onTestFinished } from "vitest"
 import { RaftCache } from "../../src/effect4/index.js"
 import { freePorts } from "../process/Cluster.js"
 
-it("the layer of Effect 4 reports a misspelt option once", async () => {
-  const data = await mkdtemp(join(tmpdir(), "raftcache-test-"))
-  onTestFinished(() => rm(data, { recursive: true }))
-  const warnings: Array<string> = []
-  const logger = Logger.make(({ logLevel, message }) => {
-    if (logLevel === "Warn") warnings.push(String(message))
-  })
-  const options = { id: "n1", peers: "n1=127.0.0.1:0", data, Reads: "STALE", heartbeet: 20 }
-  const started = Effect.scoped(Layer.build(RaftCache.layer(options)))
-  await Effect.runPromise(Effect.provide(started, Logger.layer([logger])))
-  assert.deepStrictEqual(warnings, [
-    `the option "heartbeet" is ignored, because there is no such option. Did you mean "heartbeat"?`
-  ])
+it.each<readonly [object, string]>([
+  [{ Reads: "STALE", heartbeet: 20 }, `no option heartbeet. Did you mean "heartbeat"?`],
+  [{ log: () => {} }, "no option log"]
+])("the layer of Effect 4 refuses %j", async (more, expected) => {
+  const layer = RaftCache.layer({ id: "n1", peers: "n1=127.0.0.1:0", data: "/dev/null", ...more })
+  const error = await Effect.runPromise(Effect.flip(Effect.scoped(Layer.build(layer))))
+  assert.strictEqual(error._tag, "Invalid")
+  assert.include(error.message, expected)
+})
+
+it("the options of requests have no signal, because an interruption ends a request", async () => {
+  const options = { timeout: 1, signal: AbortSignal.abort() }
+  const exit = await Effect.runPromiseExit(RaftCache.withRequestOptions(options)(Effect.void))
+  assert.strictEqual(exit._tag, "Failure")
 })
 
 it("the layers of Effect 4 take a Redacted for a secret", async () => {

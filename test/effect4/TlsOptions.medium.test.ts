@@ -117,10 +117,6 @@ describe.runIf(Certificates.hasOpenssl)("the option tls", () => {
     await expect(connects(at, { pfx })).rejects.toThrow(/`passphrase` belongs to `pfx`/)
   })
 
-  it("never skips the verification of the authority", () =>
-    expect(connects(node.at, { ...node.tls, caFile: undefined, rejectUnauthorized: false })).rejects
-      .toThrow(/CA certificate/))
-
   it("applies to a node that joins", () => {
     const tls = { ...node.tls, checkServerIdentity: () => new Error("not pinned") }
     const join = { at: node.at, listen: node.listen, tls }
@@ -138,8 +134,7 @@ it.each<readonly [string, object]>([
   ["rejectUnauthorized", { rejectUnauthorized: false }],
   ["pskCallback", { pskCallback: log }],
   ["caFile", { caFile: "ca.crt", secureContext: Tls.createSecureContext() }]
-])("a client warns of a value of tls.%s that it cannot use", (name, tls) => {
-  const { options, warnings } = check(ClientTable.client, { at: "a:1", tls }, "connect")
-  assert(Either.isRight(options))
-  assert.match(warnings.join(), new RegExp(`tls.${name}.* is ignored`))
+])("a client refuses a value of tls.%s that it cannot use", (name, tls) => {
+  const checked = check(ClientTable.client, { at: "a:1", tls }, "connect")
+  assert.include(Either.getOrThrow(Either.flip(checked)), `tls.${name}`)
 })

@@ -30,11 +30,11 @@ export interface Options {
   readonly errors?: "inherit" | "ignore" | ((line: string, program: Program) => void)
 }
 
-/** Without the variables that control the tests, of which the program would warn. */
+/** Without the variables that control the tests, some of which the program would refuse. */
 const inherited = () =>
   Object.fromEntries(
     Object.entries(process.env).filter(([name]) =>
-      !/^RAFTCACHE_(LONG_TESTS|DOCS_WRITE)$/.test(name)
+      !/^RAFTCACHE_(\w+_(SEED|MINUTES|SERVERS|SCHEDULES)|REDIS_\w+)$/.test(name)
     )
   )
 

@@ -4,10 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
+import * as Spelling from "../../src/api/Spelling.js"
 import { RaftCache, RedisServer } from "../../src/index.js"
-import * as ClientTable from "../../src/live/options/ClientTable.js"
-import { check } from "../../src/live/options/OptionCheck.js"
-import * as Spelling from "../../src/live/options/Spelling.js"
 import { connect, openMemory } from "../../src/promise/index.js"
 import * as PasswordHash from "../../src/redis/state/PasswordHash.js"
 import { serve } from "../entrances/Connected.js"
@@ -46,18 +44,21 @@ it("a call in the manner of a Redis client is told the remedy", async () => {
     .toContain("the option key")
 })
 
-it.each([["keyPrefix", "without that prefix"], ["db", "in database 0"]])(
-  "connect says what happens to the keys if it ignores %s",
-  (name, text) =>
-    expect(check(ClientTable.client, { at: "a:1", [name]: "1" }, "connect").warnings[0]).toContain(
-      text
-    )
+it.each<readonly [object, string]>([
+  [{ keyPrefix: "shop:" }, "keyPrefix. Add the prefix to the keys yourself"],
+  [{ db: 1 }, "db. All keys are in database 0"],
+  [{ socket: { tls: true } }, "the settings of TLS in tls"],
+  [{ host: "x" }, "host. Give the address in at"],
+  [{ near: { maxage: 1, size: 2 } }, "near.size. Leave it out, or use one of: maxBytes, maxAge"]
+])(
+  "connect refuses %j, and says what to do instead",
+  (options, text) =>
+    expect(connect({ at: "127.0.0.1:1", wait: false, ...options })).rejects
+      .toMatchObject({ code: "Invalid", message: expect.stringContaining(text) })
 )
 
-it.each(["host", "url", "threads"])("connect has no guess for %s", (name) => {
-  expect(check(ClientTable.client, { at: "a:1", [name]: "x" }, "connect").warnings)
-    .toEqual([`the option "${name}" is ignored, because there is no such option`])
-})
+it("connect refuses options after a URL, where ioredis takes them", () =>
+  expect(connect("127.0.0.1:1", { tls: true } as never)).rejects.toThrow("has no option tls"))
 
 it.each([["dtaa", "data"], ["dataFolder", "data"], ["database", undefined], ["", undefined]])(
   "the word nearest to '%s' is %s",

@@ -1,40 +1,26 @@
 /** Each function that starts a node checks its options (test/live/options has the rules). */
-import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Logger, LogLevel, Schema } from "effect"
+import { assert, describe, expect, it } from "@effect/vitest"
+import { Effect, Layer, Schema } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as StateMachine from "../../src/machine/StateMachine.js"
-import { open } from "../../src/promise/index.js"
+import { open, openMemory } from "../../src/promise/index.js"
 import type { Options } from "../../src/promise/index.js"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import { simulate } from "../../src/testing/promise/index.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
 const alone = (data: string, more: object) => ({ id: "n1", peers: "n1=127.0.0.1:0", data, ...more })
 
-/** Opens a node, and closes it when its log has the sync mode `until`. Returns its warnings. */
+/** Opens a node, and closes it when its log has the sync mode `until`. */
 const run = (options: Options, until: string) =>
   Effect.promise(async () => {
-    const warnings: Array<string> = []
-    const cache = await open({
-      ...options,
-      log: (level, text) => void (level === "warn" && warnings.push(text))
-    })
+    await using cache = await open({ ...options, log: () => {} })
     do await cache.set("key", "value")
     while ((await cache.status() as RaftCache.Status).sync !== until)
-    await cache.close()
-    return warnings
   })
 
-const warningsOf = <A, E>(layer: Layer.Layer<A, E>) =>
-  Effect.gen(function*() {
-    const warnings: Array<string> = []
-    const logger = Logger.make(({ logLevel, message }) => {
-      if (logLevel === LogLevel.Warning) warnings.push(String(message))
-    })
-    yield* Effect.provide(
-      Effect.scoped(Layer.build(layer)),
-      Logger.replace(Logger.defaultLogger, logger)
-    )
-    return warnings
-  })
+const refusalOf = <A, E extends { readonly message: string }>(layer: Layer.Layer<A, E>) =>
+  Effect.map(Effect.flip(Effect.scoped(Layer.build(layer))), ({ message }) => message)
 
 const Counter = StateMachine.make({
   name: "counter",
@@ -47,35 +33,45 @@ const Counter = StateMachine.make({
 })
 
 describe("a misspelt option", () => {
-  const misspelt = { Reads: "STALE", heartbeet: 20 }
-  const warning =
-    `the option "heartbeet" is ignored, because there is no such option. Did you mean "heartbeat"?`
+  const misspelt = alone("/dev/null", { Reads: "STALE", heartbeet: 20 })
+  const message = `has no option heartbeet. Did you mean "heartbeat"?`
 
-  it.scopedLive("is reported once by open", () =>
+  it("is refused by open", () => expect(open(misspelt)).rejects.toThrow(message))
+
+  it.live("is refused by the layers of Effect 3", () =>
     Effect.gen(function*() {
-      assert.deepStrictEqual(yield* run(alone(yield* temporaryFolder, misspelt), "always"), [
-        warning
-      ])
+      assert.include(yield* refusalOf(RaftCache.layer(misspelt)), message)
+      assert.include(yield* refusalOf(StateMachine.layer(Counter, misspelt)), message)
     }))
 
-  it.scopedLive("is reported once by the layers of Effect 3", () =>
+  it("is refused by the tests of applications", async () => {
+    const [fault, hint] = [{ fault: true } as never, `Did you mean "faults"?`]
+    await expect(simulate(fault, () => {})).rejects.toThrow(hint)
+    await expect(ClusterTest.run(fault, Effect.void)).rejects.toThrow(hint)
+    await expect(ClusterTest.run({ faults: "no" as never }, Effect.void)).rejects.toThrow("true or")
+  })
+})
+
+describe("an option that a call would not carry out", () => {
+  it("is refused with promises", async () => {
+    await using cache = await openMemory()
+    await expect(cache.get("a", { ttl: 1 } as never)).rejects.toThrow("no option ttl")
+    await expect(cache.delete("a", { keepTtl: true } as never)).rejects.toThrow("no option keepTtl")
+  })
+
+  it.live("is refused with Effect 3", () =>
     Effect.gen(function*() {
-      const cache = RaftCache.layer(alone(yield* temporaryFolder, misspelt))
-      assert.deepStrictEqual(yield* warningsOf(cache), [warning])
-      const counter = StateMachine.layer(Counter, alone(yield* temporaryFolder, misspelt))
-      assert.deepStrictEqual(yield* warningsOf(counter), [warning])
-    }))
+      const cache = yield* RaftCache.RaftCache
+      const { message } = yield* Effect.flip(cache.set("a", "1", { timeout: 1 } as never))
+      assert.include(message, "use withRequestOptions")
+    }).pipe(Effect.provide(RaftCache.layerMemory)))
 })
 
 describe("a cluster whose log has the sync mode everysec", () => {
-  it.scopedLive("warns if no option asks for it, and leaves it if the option is wrong", () =>
+  it.scopedLive("keeps it if no option asks for another", () =>
     Effect.gen(function*() {
       const data = yield* temporaryFolder
-      assert.deepStrictEqual(yield* run(alone(data, { sync: "everysec" }), "everysec"), [])
-      const unset = yield* run(alone(data, {}), "everysec")
-      assert.match(unset.join("\n"), /^the cluster fsyncs its logs only once a second.*always$/)
-      const wrong = yield* run(alone(data, { sync: "alwys" }), "always")
-      assert.match(wrong.join("\n"), /^sync: "alwys" .* The node uses "always"$/)
-      assert.deepStrictEqual(yield* run(alone(data, {}), "always"), [])
+      yield* run(alone(data, { sync: "everysec" }), "everysec")
+      yield* run(alone(data, {}), "everysec")
     }))
 })

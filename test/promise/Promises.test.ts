@@ -87,9 +87,9 @@ describe("the options of a call", () => {
   })
 
   it("may be shared by several calls, or be the index that `map` passes", async () => {
-    const options = { ttl: 60_000, timeout: Infinity, reads: "lease" } as const
-    await cache.set("shared", "1", options)
-    assert.isTrue(await cache.expire("shared", options.ttl, options))
+    const options = { timeout: Infinity, reads: "lease" } as const
+    await cache.set("shared", "1", { ...options, ttl: 60_000 })
+    assert.isTrue(await cache.expire("shared", 60_000, options))
     assert.strictEqual(await cache.get("shared", options), "1")
     assert.deepStrictEqual(await Promise.all(["shared", "shared"].map(wrong(cache.get))), [
       "1",

@@ -1,45 +1,30 @@
 /**
- * Checks the options of an adapter, for callers without types. A mistake gives a warning instead of
- * an error, because the layers of adapters cannot fail.
+ * Checks the options of an adapter, for callers without types. A mistake is a defect, because the
+ * layers of adapters have no errors in their types.
  */
-import { Effect, Either, Predicate } from "effect"
+import { Effect } from "effect"
 import type { Duration } from "effect"
+import * as OptionNames from "../../api/OptionNames.js"
 import * as Arguments from "../../cache/Arguments.js"
 
 type Options<Name extends string> =
   & { readonly prefix: string }
   & { readonly [_ in Name]?: Duration.DurationInput | undefined }
 
-/**
- * Returns the options of the layer `layer` without those that are unknown or invalid. `durations`
- * are the names of its options besides `prefix`.
- */
+/** `durations` are the names of the options of the layer `layer` besides `prefix`. */
 export const check = <Name extends string = never>(
   layer: string,
   given: Options<NoInfer<Name>>,
   ...durations: ReadonlyArray<Name>
 ): Effect.Effect<Options<Name>> =>
   Effect.gen(function*() {
-    const warn = (message: string) => Effect.logWarning(`${layer}: ${message}`)
-    const prefix = String(given?.prefix)
-    if (typeof given?.prefix !== "string") {
-      yield* warn(
-        `the option prefix is not a string, so the keys begin with "${prefix}". ` +
-          `Write ${layer}({ prefix: "name:" })`
-      )
-    }
-    const known: ReadonlyArray<string> = ["prefix", ...durations]
-    for (const name of Predicate.isRecord(given) ? Object.keys(given) : []) {
-      if (known.includes(name)) continue
-      yield* warn(`the option ${name} is unknown and ignored. The options are ${known.join(", ")}`)
-    }
+    const mistake = OptionNames.mistakeIn(layer, given, ["prefix", ...durations])
+    if (mistake !== undefined) return yield* Arguments.invalid(mistake)
+    const prefix = yield* Arguments.text(`the option prefix of ${layer}`, given.prefix)
     const checked: Record<string, unknown> = { prefix }
     for (const name of durations) {
-      const duration = given?.[name]
-      if (duration === undefined) continue
-      const millis = Arguments.ttlMillis(duration)
-      if (Either.isRight(millis)) checked[name] = millis.right
-      else yield* warn(`${name} is not a duration such as "1 hour", so its default is used`)
+      const duration = given[name]
+      if (duration !== undefined) checked[name] = yield* Arguments.millis(name, duration)
     }
     return checked as Options<Name>
-  })
+  }).pipe(Effect.orDie)

@@ -30,7 +30,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     if (!file || more.length > 0) return yield* usage("restore needs one argument: the backup")
     const { check, data, id, listen } = yield* Flags.read(CommandFlags.restore, given)
     if (check) {
-      yield* Flags.warnOfUnused(given, ["data", "id", "listen"], "--check restores nothing")
+      yield* Flags.refuseUnused(given, ["data", "id", "listen"], "--check restores nothing")
       const source = yield* BackupSource.open(file, "once")
       const { head } = yield* BackupFile.verify(source)
       return void process.stdout.write(`${source.name} is sound: ${BackupFile.describe(head)}\n`)

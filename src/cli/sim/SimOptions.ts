@@ -75,7 +75,7 @@ export const read = (
       jobOf(given),
       (message) => new Flags.UsageError({ message })
     )
-    if (job._tag !== "Soak") yield* Flags.warnOfUnused(source, ["workers"], "there is only one run")
+    if (job._tag !== "Soak") yield* Flags.refuseUnused(source, ["workers"], "there is only one run")
     const { application, json, nodes, shrink, trace, twice, workers } = given
     return { job, application, nodes, workers, json, shrink, trace, twice }
   })

@@ -84,25 +84,19 @@ const split = (text: string): ReadonlyArray<string> =>
   text.replace(LOGIN_OR_SEPARATOR, (_, login?: string) => login ?? "\0").split("\0")
     .map((each) => each.trim()).filter((each) => each !== "")
 
-export interface List {
-  /** The usable addresses, or else the first one. */
-  readonly urls: Arrays.NonEmptyReadonlyArray<RedisUrl>
-  /** Why addresses are not usable: they have the right form, but no host can have their names. */
-  readonly warnings: ReadonlyArray<string>
-}
+export type List = Arrays.NonEmptyReadonlyArray<RedisUrl>
 
 /** Reads addresses that are separated as in `Members.split`. */
 export const parseList = (text: string): Either.Either<List, string> => {
   const texts = split(text)
-  if (texts.length === 0) return Either.left("give an address, such as cache-0:6379")
+  if (!Arrays.isNonEmptyReadonlyArray(texts)) {
+    return Either.left("give an address, such as cache-0:6379")
+  }
   const unreadable = texts.filter((each) => Option.isNone(read(each)))
   // The parts before an "@" may be pieces of a password that has a comma.
   const wrong = unreadable.find((each) => each.includes("@")) ?? unreadable[0]
   if (wrong !== undefined) return Either.left(problemOf(wrong))
-  const [warnings, [first = Option.getOrThrow(read(texts[0]!)), ...rest]] = Arrays.separate(
-    texts.map(parse)
-  )
-  return Either.right({ urls: [first, ...rest], warnings })
+  return Either.all(Arrays.map(texts, parse))
 }
 
 /** What is given beside a URL. */
@@ -127,22 +121,23 @@ export const addressOf = (url: RedisUrl, { credentials, tls = {} }: Access = {})
   }
 }
 
-/** A warning for each thing that `addressOf` is given and does not use. None quotes a login. */
-export const unusedOf = (url: RedisUrl, access: Access): ReadonlyArray<string> => {
-  const { credentials: beside, tls = {} } = access
-  const { credentials: used, tls: usedTls } = addressOf(url, access)
-  const overridden = (what: string): string =>
-    `the ${what} given beside the URL is ignored, because the URL has another. Give only one`
-  return [
-    url.database !== undefined &&
-    `the database ${url.database} in the URL is ignored, because this works on the whole ` +
-      "cluster, with all its databases. Leave the number out",
-    used === undefined && (url.user ?? DEFAULT_USER) !== DEFAULT_USER &&
-    "the user in the URL is ignored, because its password is missing. Write USER:PASSWORD@HOST",
-    beside !== undefined && ![DEFAULT_USER, used?.user].includes(beside.user) && overridden("user"),
-    beside !== undefined && beside.password !== used?.password && overridden("password"),
-    usedTls === undefined && Object.values(tls).some((value) => value !== undefined) &&
-    "the options for TLS are ignored for this address, so nothing is encrypted. Write it " +
-      "with rediss://"
-  ].filter((warning) => warning !== false)
+/** Names something that `addressOf` would be given and would not use. It quotes no login. */
+export const unusedIn = (urls: List, access: Access): string | undefined => {
+  const { credentials: beside, tls } = access
+  const used = urls.map((url) => addressOf(url, access))
+  if (urls.some(({ database = 0 }) => database !== 0)) {
+    return "the URL names a database, but this works on all databases. Leave the number out"
+  }
+  if (urls.some(({ user = DEFAULT_USER }, at) => user !== DEFAULT_USER && !used[at]!.credentials)) {
+    return "the URL has a user, but no password is given. Write USER:PASSWORD@HOST"
+  }
+  const isUsed = ({ credentials }: Address): boolean =>
+    credentials?.password === beside?.password &&
+    [DEFAULT_USER, credentials?.user].includes(beside?.user)
+  if (beside !== undefined && !used.some(isUsed)) {
+    return "the URL has another user or password than is given beside it. Give only one"
+  }
+  return tls !== undefined && used.some((address) => address.tls === undefined)
+    ? "options for TLS are given, but an address would not be encrypted. Write it with rediss://"
+    : undefined
 }

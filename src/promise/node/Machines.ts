@@ -10,8 +10,9 @@ import * as NodeLayers from "./NodeLayers.js"
 export const openMachine = async <State, Command, Answer, Part>(
   definition: MachineDefinition<State, Command, Answer, Part>,
   options: MachineOptions,
-  { signal }: Waiting = {}
+  waiting?: Waiting
 ): Promise<OpenMachine<State, Command, Answer>> => {
+  const signal = Opening.signalOf(waiting)
   const machine = machineOf(definition)
   const layer = NodeLayers.nodeLayer(options, "openMachine", (valid) => {
     const own = Struct.omit(

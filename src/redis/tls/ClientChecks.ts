@@ -4,32 +4,41 @@
  */
 import { Effect } from "effect"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
-import type { GivenServerTls } from "../../live/tls/TlsOptions.js"
+import type { ServerTls } from "../../live/tls/TlsOptions.js"
 
 /** Node.js serves every client if `rejectUnauthorized` is false, whatever certificate it has. */
-export const modeOf = (tls: GivenServerTls): NonNullable<GivenServerTls["authClients"]> =>
+export const modeOf = (tls: ServerTls): NonNullable<ServerTls["authClients"]> =>
   tls.authClients ??
     (tls.caFile !== undefined || tls.requestCert && tls.rejectUnauthorized !== false ? "yes" : "no")
 
-export const warningsOf = (tls: GivenServerTls): ReadonlyArray<string> => {
-  const ignored = (names: ReadonlyArray<keyof GivenServerTls>, why: string) =>
-    names.filter((name) => tls[name] !== undefined)
-      .map((name) => `the option tls.${name} is ignored, because ${why}`)
-  const unchecked = "clients need no certificate. To demand one, give only caFile, or ca with " +
-    "both requestCert and rejectUnauthorized set to true"
-  return [
-    ...tls.caFile !== undefined
-      ? ignored(["ca", "requestCert", "rejectUnauthorized"], "caFile is set")
-      : tls.authClients !== undefined
-      ? ignored(["requestCert", "rejectUnauthorized"], "authClients is set")
-      : [],
-    ...modeOf(tls) === "no" ? ignored(["ca", "crl"], unchecked) : []
-  ]
+const TO_DEMAND = "To demand one, give only caFile, or ca with requestCert: true"
+
+/** As in Node.js, `ca` alone is allowed, and demands nothing. */
+export const warningsOf = (tls: ServerTls): ReadonlyArray<string> =>
+  tls.ca !== undefined && modeOf(tls) === "no"
+    ? [`clients need no certificate, although tls.ca is set. ${TO_DEMAND}`]
+    : []
+
+/** Names an option that the others would keep from being carried out. */
+const conflictIn = (tls: ServerTls): string | undefined => {
+  const { authClients, ca, caFile, crl, rejectUnauthorized, requestCert } = tls
+  const mode = modeOf(tls)
+  if (ca !== undefined && caFile !== undefined) return "tls has ca and caFile. Give only one"
+  if (crl !== undefined && mode === "no") {
+    return `tls.crl would keep nobody out, because clients need no certificate. ${TO_DEMAND}`
+  }
+  const isOverruled = requestCert === (mode === "no") || rejectUnauthorized === (mode !== "yes")
+  return isOverruled && (authClients ?? caFile) !== undefined
+    ? "tls.requestCert or tls.rejectUnauthorized contradicts " +
+      `tls.${authClients === undefined ? "caFile" : "authClients"}. Use only authClients`
+    : undefined
 }
 
 /** The options `ca` and `crl`, as far as they are in use. Fails with an error message. */
-export const read = (tls: GivenServerTls): Effect.Effect<TlsFiles.Contents["context"], string> =>
+export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents["context"], string> =>
   Effect.gen(function*() {
+    const conflict = conflictIn(tls)
+    if (conflict !== undefined) return yield* Effect.fail(conflict)
     if (modeOf(tls) === "no") return {}
     const crl = yield* TlsFiles.readRevocations(tls.crl)
     if (tls.caFile !== undefined) return { crl }

@@ -6,7 +6,7 @@ import { Effect, Option, Struct } from "effect"
 import { logWarnings } from "../../live/NodeOptions.js"
 import * as SystemTime from "../../live/SystemTime.js"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
-import type { GivenServerTls, ServerTls } from "../../live/tls/TlsOptions.js"
+import type { ServerTls } from "../../live/tls/TlsOptions.js"
 import type * as Transport from "../../live/Transport.js"
 import type { Acceptor } from "../../service/Socket.js"
 import { ClearClients } from "./ClearClients.js"
@@ -22,7 +22,7 @@ export const HANDSHAKE_MILLIS = 10_000
 const SPARE_HANDSHAKES = 8
 
 /** Reads the files, and checks that the options fit together. Fails with an error message. */
-export const read = (tls: GivenServerTls): Effect.Effect<TlsFiles.Contents, string> => {
+export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents, string> => {
   if (tls.certFile === undefined || tls.keyFile === undefined) {
     return Effect.fail(
       "TLS needs a certificate (--tls-cert, certFile) and its key (--tls-key, keyFile)"
@@ -32,17 +32,12 @@ export const read = (tls: GivenServerTls): Effect.Effect<TlsFiles.Contents, stri
   if ((tls.caFile ?? tls.ca) === undefined && (tls.authClients ?? "no") !== "no") {
     return Effect.fail("to verify clients, TLS needs their CA certificate (--tls-ca, caFile)")
   }
-  return TlsFiles.read(Struct.omit(tls, "ca", "crl"))
-}
-
-const withChecks = (
-  tls: ServerTls,
-  contents: TlsFiles.Contents
-): Effect.Effect<TlsFiles.Contents, string> =>
-  Effect.map(
+  return Effect.zipWith(
+    TlsFiles.read(Struct.omit(tls, "ca", "crl")),
     ClientChecks.read(tls),
-    (checks) => ({ ...contents, context: { ...contents.context, ...checks } })
+    (contents, checks) => ({ ...contents, context: { ...contents.context, ...checks } })
   )
+}
 
 const hasExpired = ({ expiresAtMillis }: TlsFiles.Contents): boolean =>
   expiresAtMillis <= SystemTime.nowMillis()
@@ -118,7 +113,7 @@ export class ClientTls {
 
   #replace(listener: Transport.Listener): Effect.Effect<void, string> {
     return Effect.gen(this, function*() {
-      const contents = yield* withChecks(this.#options, yield* read(this.#options))
+      const contents = yield* read(this.#options)
       const isSame = JSON.stringify(contents) === JSON.stringify(this.#inUse)
       if (!isSame && hasExpired(contents) && !hasExpired(this.#inUse)) {
         return yield* Effect.fail(`${this.#options.certFile} expired at ${endOf(contents)}`)
@@ -147,11 +142,8 @@ export class ClientTls {
   }
 }
 
-/**
- * The cluster needs the node, also without clients. So an expired certificate is only logged. So is
- * an unusable option for checking clients, but then the result is undefined: serve no client.
- */
-export const make = (options: ServerTls): Effect.Effect<ClientTls | undefined, string> =>
+/** The cluster needs the node, also without clients. So an expired certificate is only logged. */
+export const make = (options: ServerTls): Effect.Effect<ClientTls, string> =>
   Effect.gen(function*() {
     const contents = yield* read(options)
     if (hasExpired(contents)) {
@@ -161,11 +153,6 @@ export const make = (options: ServerTls): Effect.Effect<ClientTls | undefined, s
       )
     }
     yield* warnIfEarly(options, contents)
-    yield* logWarnings({ warnings: ClientChecks.warningsOf(options) })
-    const checked = yield* Effect.either(withChecks(options, contents))
-    if (checked._tag === "Right") return new ClientTls(options, checked.right)
-    yield* Effect.logError(
-      `this node serves no Redis clients: ${checked.left}. Correct the option, and restart the node`
-    )
-    return undefined
+    yield* logWarnings(ClientChecks.warningsOf(options))
+    return new ClientTls(options, contents)
   })

@@ -3,6 +3,7 @@ import type * as Api from "../../api/Machine.js"
 import type { StateMachine } from "../../machine/StateMachine.js"
 import * as Check from "../../sim/Check.js"
 import * as MachineApplication from "../MachineApplication.js"
+import * as TestOptions from "../TestOptions.js"
 
 export interface CheckOptions<State, Command>
   extends Omit<Api.CheckOptions<State, Command>, "command">
@@ -36,10 +37,13 @@ export interface CheckOptions<State, Command>
  */
 export const checkMachine = <Name extends string, State, Command, Answer>(
   { definition }: StateMachine<Name, State, Command, Answer>,
-  { command, invariants, seeds, shrinkRuns }: CheckOptions<State, Command>
-): Check.Summary =>
-  Check.check({
+  options: CheckOptions<State, Command>
+): Check.Summary => {
+  TestOptions.checkNames("checkMachine", options, TestOptions.OF_CHECK)
+  const { command, invariants, seeds, shrinkRuns } = options
+  return Check.check({
     seeds,
     application: MachineApplication.make(definition, { command, invariants }),
     ...(shrinkRuns === undefined ? {} : { shrinkRuns })
   })
+}

@@ -1,8 +1,7 @@
-/** Checks the options of `simulate`. A misspelt one is an error, because it would test less. */
+/** Checks the options of `simulate`. */
 import { ALL_FAULTS, FAULTS } from "../../api/Faults.js"
 import type { Fault } from "../../api/Faults.js"
 import * as Quantities from "../../live/options/Quantities.js"
-import * as Spelling from "../../live/options/Spelling.js"
 import * as MachineCalls from "../../promise/node/MachineCalls.js"
 import type { MachineDefinition } from "../../promise/PromiseMachine.js"
 import * as MachineReplicas from "../MachineReplicas.js"
@@ -55,11 +54,8 @@ const faultsOf = (given: Options["faults"] = false): ReadonlyArray<Fault> => {
 }
 
 export const of = (options: Options): Settings => {
-  for (const name of Object.keys(options)) {
-    if (NAMES.includes(name as keyof Options)) continue
-    throw new RangeError(`a simulation has no option ${name}${Spelling.hint(name, NAMES)}`)
-  }
-  const { port = PORT, timeLimit = TestOptions.TIME_LIMIT_MILLIS, twice = false } = options
+  TestOptions.checkNames("a simulation", options, NAMES)
+  const { port = PORT, timeLimit = TestOptions.TIME_LIMIT_MILLIS } = options
   const { shrinkRuns = 0 } = options
   if (!Number.isSafeInteger(shrinkRuns) || shrinkRuns < 0) {
     throw new RangeError(`shrinkRuns is ${shrinkRuns}. Pass a number of runs, such as 30`)
@@ -73,7 +69,7 @@ export const of = (options: Options): Settings => {
   return {
     nodes,
     faults: faultsOf(options.faults),
-    twice,
+    twice: TestOptions.isOn("twice", options.twice),
     shrinkRuns,
     port,
     limitMillis: millisOf(timeLimit),

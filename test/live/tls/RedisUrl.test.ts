@@ -56,7 +56,7 @@ describe("the address of a Redis port", () => {
 
 describe("a list of addresses", () => {
   const placesOf = (text: string) =>
-    Either.getOrThrow(RedisUrl.parseList(text)).urls.map(({ host, password }) =>
+    Either.getOrThrow(RedisUrl.parseList(text)).map(({ host, password }) =>
       password === undefined ? host : `${host} ${password}`
     )
 
@@ -86,10 +86,7 @@ describe("a list of addresses", () => {
     ["a:1,password=marker", /connection string/],
     ["a:1,password=marker:1", /connection string/]
   ])("names the cause of %s, and no password", (text, cause) => {
-    const said = Either.match(RedisUrl.parseList(text), {
-      onLeft: String,
-      onRight: ({ warnings }) => warnings.join()
-    })
+    const said = Either.getOrThrow(Either.flip(RedisUrl.parseList(text)))
     assert.match(said, cause)
     assert.notInclude(said, "marker")
   })

@@ -2,11 +2,11 @@
 import { Effect, Layer, Logger, ManagedRuntime } from "effect"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { afterAll, beforeAll, describe, expect, expectTypeOf, it, onTestFinished } from "vitest"
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest"
 import { RaftCache, RedisServer } from "../../../src/index.js"
 import * as RedisClient from "../../../src/live/RedisClient.js"
 import { open } from "../../../src/promise/index.js"
-import type { ClientOptions, TlsOptions } from "../../../src/promise/OpenOptions.js"
+import type { TlsOptions } from "../../../src/promise/OpenOptions.js"
 import * as Certificates from "../../live/Certificates.js"
 import { cleanUp, freePorts, temporaryFolder } from "../../process/Cluster.js"
 
@@ -58,13 +58,7 @@ const ENTRANCES: Record<string, Start> = {
 }
 
 const [ALL, SIGNED] = ["trusted revoked none foreign", "trusted revoked"]
-const [SILENT, UNUSABLE] = [/^$/, /^error this node serves no Redis clients/]
-
-it("the types accept what programs passed before the options had an effect", () => {
-  type Loose = Certificates.Pair & { ca: Buffer | null; requestCert: string | undefined }
-  expectTypeOf<Loose>().toExtend<TlsOptions>()
-  expectTypeOf<TlsOptions>().toExtend<ClientOptions["tls"]>()
-})
+const SILENT = /^$/
 
 describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entrance) => {
   let files: Files
@@ -109,16 +103,7 @@ describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entr
       ALL,
       /^warn/
     ],
-    [
-      "caFile and the three",
-      ({ caFile }) => ({ caFile, ca: 1, requestCert: false, rejectUnauthorized: false }),
-      SIGNED,
-      /^(warn .* because caFile is set\n?){3}$/
-    ],
-    ["no authority", () => ({ requestCert: true }), "", UNUSABLE],
-    ["an empty list of authorities", () => ({ ca: [], requestCert: true }), "", UNUSABLE],
-    ["a path as ca", ({ caFile }) => ({ ca: caFile, requestCert: true }), "", UNUSABLE],
-    ["half a ca", ({ ca }) => ({ ca: ca.subarray(0, 200), requestCert: true }), "", UNUSABLE],
+    ["caFile and requestCert", ({ caFile }) => ({ caFile, requestCert: true }), SIGNED, SILENT],
     [
       "the bytes of a crl",
       ({ caFile, crl }) => ({ caFile, crl: readFileSync(crl) }),
@@ -126,23 +111,34 @@ describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entr
       SILENT
     ],
     ["the path of a crl", ({ ca, crl }) => ({ ca, requestCert: true, crl }), "trusted", SILENT],
-    ["two lists in one file", ({ both, caFile }) => ({ caFile, crl: both }), "trusted", SILENT],
-    ["a missing crl", ({ caFile, crl }) => ({ caFile, crl: [crl, `${crl}.not`] }), "", UNUSABLE],
-    ["a certificate as crl", ({ caFile }) => ({ caFile, crl: caFile }), "", UNUSABLE],
-    [
-      "half a crl",
-      ({ caFile, crl }) => ({ caFile, crl: readFileSync(crl).subarray(0, 99) }),
-      "",
-      UNUSABLE
-    ],
-    ["a number as crl", ({ caFile }) => ({ caFile, crl: 7 }), "", UNUSABLE],
-    ["a crl that checks nobody", () => ({ crl: "missing" }), ALL, /^warn .*crl is ignored/]
+    ["two lists in one file", ({ both, caFile }) => ({ caFile, crl: both }), "trusted", SILENT]
   ])(
     "starts with %s, and serves only the intended clients",
     async (_, settings, clients, logged) => {
       const { log, served } = await start(settings(files))
       expect([await served(), log]).toEqual([clients, expect.stringMatching(logged)])
     }
+  )
+
+  it.each<[string, (files: Files) => object, RegExp]>([
+    ["caFile and ca", ({ ca, caFile }) => ({ ca, caFile }), /Give only one/],
+    ["caFile and no request", ({ caFile }) => ({ caFile, requestCert: false }), /contradicts/],
+    ["no authority", () => ({ requestCert: true }), /needs their CA/],
+    ["an empty list of authorities", () => ({ ca: [], requestCert: true }), /needs their CA/],
+    ["a path as ca", ({ caFile }) => ({ ca: caFile, requestCert: true }), /needs their CA/],
+    ["half a ca", ({ ca }) => ({ ca: ca.subarray(0, 200), requestCert: true }), /truncated/],
+    ["a missing crl", ({ caFile, crl }) => ({ caFile, crl: [crl, `${crl}.not`] }), /cannot read/],
+    ["a certificate as crl", ({ caFile }) => ({ caFile, crl: caFile }), /revocation list/],
+    [
+      "half a crl",
+      ({ caFile, crl }) => ({ caFile, crl: readFileSync(crl).subarray(0, 99) }),
+      /revocation list/
+    ],
+    ["a number as crl", ({ caFile }) => ({ caFile, crl: 7 }), /revocation list/],
+    ["a crl that checks nobody", ({ crl }) => ({ crl }), /would keep nobody out/]
+  ])(
+    "does not start with %s",
+    (_, settings, why) => expect(start(settings(files))).rejects.toThrow(why)
   )
 
   it("reads the file of a crl again whenever it changes", async () => {
