@@ -81,8 +81,8 @@ describe("a restore", () => {
 describe("a recovery", () => {
   it("uses the data of the survivor, and is refused when it is run again", async () => {
     const site = await Site.make()
-    // This variable causes a warning in front of the line that the script needs.
-    site.edit("env:", "env:\n            - { name: RAFTCACHE_MISTYPED, value: x }")
+    // This variable changes the format of the line that the script needs.
+    site.edit("env:", `env:\n            - { name: RAFTCACHE_JSON, value: "true" }`)
     await site.install()
     await site.loseData(0, 2)
     for (const pod of [0, 2]) {

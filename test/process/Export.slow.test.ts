@@ -48,11 +48,11 @@ describe("export", () => {
     assert.strictEqual(await redis.send("FCALL", "one", "0"), 1)
   })
 
-  it("says that it writes all databases if the URL names one", async () => {
+  it("refuses a URL that names a database, because it writes all", async () => {
     const { node, path } = await start()
     const program = new Program(["export", path, "--at", `redis://127.0.0.1:${node.redisPort}/3`])
-    assert.strictEqual((await program.ended).code, 0)
-    assert.match(program.output, /the database 3 in the URL is ignored.* all its databases/)
+    assert.strictEqual((await program.ended).code, 2)
+    assert.match(program.output, /names a database, but this works on all databases/)
   })
 
   it("names the hashes whose fields lose their TTLs, and exits with 1", async () => {

@@ -67,12 +67,12 @@ describe("raftcache recover", () => {
     for (const each of [client, joined, old]) each.close()
   })
 
-  it("prints one line of JSON with --json, but not for the variable of other commands", async () => {
+  it("prints one line of JSON with --json", async () => {
     const { nodes } = await filled()
     await Promise.all(nodes.map((node) => node.end("SIGKILL")))
     const words = ["recover", "--data", nodes[0]!.folder, "--to", `${temporaryFolder()}/new`]
     const outputOf = async (code: number, ...flags: ReadonlyArray<string>) => {
-      const program = new Program([...words, ...flags], { environment: { RAFTCACHE_JSON: "true" } })
+      const program = new Program([...words, ...flags])
       assert.strictEqual((await program.ended).code, code)
       return program.standardOutput
     }

@@ -76,7 +76,6 @@ describe("a secret", () => {
     const node = await alone(["--users", users, "--log-level", "debug", ...Http.ANY_PORT], {
       RAFTCACHE_REQUIREPASS: MARKER,
       RAFTCACHE_CLUSTER_SECRET: `"${MARKER}"`,
-      RAFTCACHE_REQUIRE_PASS: MARKER,
       RAFTCACHE_FROM: `redis://:${MARKER}@127.0.0.1:1`
     })
     const client = await node.connect()
@@ -144,11 +143,11 @@ describe("a secret", () => {
   })
 })
 
-it("the program says which arguments it ignores", async () => {
+it("the program says which arguments it cannot use", async () => {
   const dev = ["dev", "--data", temporaryFolder()]
   for (
     const [flag, output] of [
-      ["--memory", /--data is ignored/],
+      ["--memory", /--data cannot be used/],
       ["--nodes=2", /Ctrl-C/],
       ["--nodes=1", /has a cluster of 2, and --nodes 1 does not change/]
     ] as const
@@ -157,6 +156,6 @@ it("the program says which arguments it ignores", async () => {
     await program.said(output)
     await program.signal("SIGKILL")
   }
-  await new Program(["hash-password", "word"]).said(/the arguments are ignored/)
-  await new Program(["demo", "-v"]).said(/the other arguments are ignored/)
+  await new Program(["hash-password", "word"]).said(/takes no arguments/)
+  await new Program(["demo", "-v"]).said(/take no other arguments/)
 })
