@@ -91,6 +91,7 @@ export type Options =
  * const CounterLive = StateMachine.layer(Counter, {
  *   id: "n1",
  *   peers: "n1=10.0.0.1:7301,n2=10.0.0.2:7301,n3=10.0.0.3:7301",
+ *   secret: process.env.CLUSTER_SECRET,
  *   data: "/var/lib/counter"
  * })
  * ```

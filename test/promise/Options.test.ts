@@ -1,6 +1,7 @@
 /** Each function that starts a node checks its options (test/live/options has the rules). */
 import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
+import { readdirSync } from "node:fs"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as StateMachine from "../../src/machine/StateMachine.js"
 import { open, openMemory } from "../../src/promise/index.js"
@@ -65,6 +66,41 @@ describe("an option that a call would not carry out", () => {
       const { message } = yield* Effect.flip(cache.set("a", "1", { timeout: 1 } as never))
       assert.include(message, "use withRequestOptions")
     }).pipe(Effect.provide(RaftCache.layerMemory)))
+})
+
+describe("a peer port that other machines could reach", () => {
+  // No machine has this address, so a node that protected mode lets pass opens no port.
+  const bind = "192.0.2.1:7101"
+  const outcomeOf = (more: object) =>
+    Effect.flatMap(
+      temporaryFolder,
+      (data) =>
+        Effect.promise(() =>
+          open(alone(data, { bind, log: () => {}, ...more })).catch(({ message }: Error) => ({
+            isRefused: message.includes("--cluster-secret-file"),
+            hasFiles: readdirSync(data).length > 0
+          }))
+        )
+    )
+
+  it.scopedLive.each<readonly [object, boolean]>([
+    [{ redis: { port: 0, password: "words" } }, true],
+    [{ protectedMode: true, redis: { port: 0, protectedMode: false } }, true],
+    [{ secret: "s".repeat(32) }, false],
+    [{ protectedMode: false }, false],
+    [{ redis: { port: 0, protectedMode: false } }, false]
+  ])(
+    "is refused without a secret, before the node has a file: %j",
+    ([more, isRefused]) =>
+      Effect.map(outcomeOf(more), (outcome) =>
+        expect(outcome).toEqual({ isRefused, hasFiles: !isRefused }))
+  )
+
+  it.scopedLive("is refused for a state machine, too", () =>
+    Effect.gen(function*() {
+      const counter = StateMachine.layer(Counter, alone(yield* temporaryFolder, { bind }))
+      assert.include(yield* refusalOf(counter), "Give all nodes a secret")
+    }))
 })
 
 describe("a cluster whose log has the sync mode everysec", () => {

@@ -194,16 +194,26 @@ describe("the option secret", () => {
     assert.include(message, "there is no secret")
   })
 
+  it.each<readonly [object, boolean]>([
+    [{}, true],
+    [{ peers: "n1=127.0.0.1:1", bind: "0.0.0.0:1" }, true],
+    [{ peers: undefined, join: { at: "a:1", listen: "10.0.0.1:1" } }, true],
+    [{ secret: A, clusterTls: "accept" }, false],
+    [{ protectedMode: false }, false],
+    [{ bind: "127.0.0.1:1" }, false],
+    [{ peers: "n1=[::1]:1" }, false]
+  ])("is required by protected mode with %j: %s", (given, isRequired) => {
+    const refusal = NodeOptions.openPortOf(Either.getOrThrow(validate(given)))
+    assert.strictEqual(refusal !== undefined, isRequired)
+  })
+
   it.effect.each<readonly [object, RegExp]>([
-    [{}, /^anyone who can connect to 10\.0\.0\.1:1 can read .* has no secret/],
-    [{ peers: "n1=127.0.0.1:1", bind: "0.0.0.0:1" }, /^anyone who can connect to 0\.0\.0\.0:1/],
     [{ secret: A, clusterTls: "accept" }, /--cluster-tls send, then with require$/],
     [{ secret: A, clusterTls: "send" }, /--cluster-tls require$/],
     [{ secret: A }, /^$/],
-    [{ bind: "127.0.0.1:1" }, /^$/],
-    [{ peers: "n1=[::1]:1" }, /^$/]
+    [{ secret: A, clusterTls: "send", bind: "127.0.0.1:1" }, /^$/]
   ])(
-    "is asked for if other machines can connect without it: %j",
+    "is called incomplete while other machines can connect without it: %j",
     ([given, warning]) =>
       Effect.gen(function*() {
         const logged = yield* Queue.unbounded<string>()
