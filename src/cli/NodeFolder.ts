@@ -1,13 +1,11 @@
-/**
- * Keeps a node from beginning an empty cluster beside its data in silence, as when a service is
- * given the parent of the folder with which the node was started by hand.
- */
+/** Chooses the data folder of a node that the command runs. */
 import { Cause, Effect } from "effect"
-import { readdir } from "node:fs/promises"
 import * as Path from "node:path"
 import * as FolderReader from "../live/FolderReader.js"
+import * as NearbyData from "../live/NearbyData.js"
 import * as DataFolder from "../node/log/DataFolder.js"
 import * as ReplacedMark from "../node/log/ReplacedMark.js"
+import type { StorageError } from "../service/Storage.js"
 import { CommandError } from "./CommandError.js"
 
 export const hasData = (folder: string): Effect.Effect<boolean> =>
@@ -30,7 +28,7 @@ export const failIfReplaced =
     )
 
 /** The data folder for `--data given`: itself, or its subfolder `id` if only that has data. */
-export const choose = (given: string, id: string): Effect.Effect<string> =>
+export const choose = (given: string, id: string): Effect.Effect<string, StorageError> =>
   Effect.gen(function*() {
     const named = Path.join(given, id)
     const [hasOwn, hasNamed] = [yield* hasData(given), yield* hasData(named)]
@@ -44,13 +42,6 @@ export const choose = (given: string, id: string): Effect.Effect<string> =>
     }
     if (hasOwn) return given
     if (yield* isMarked(named)) return named
-    const names = yield* Effect.promise(() => readdir(given).catch(() => []))
-    const nearby = [Path.join(given, ".."), ...names.map((name) => Path.join(given, name))]
-    for (const folder of yield* Effect.filter(nearby, hasData)) {
-      yield* Effect.logWarning(
-        `${given} has no data, but ${folder} has. If that is this node's data, stop the node, ` +
-          "and set --data to it"
-      )
-    }
+    yield* NearbyData.refuse(given, ({ nodeId }) => nodeId === id)
     return given
   })

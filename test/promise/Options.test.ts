@@ -1,8 +1,10 @@
 /** Each function that starts a node checks its options (test/live/options has the rules). */
 import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
-import { readdirSync } from "node:fs"
+import { readdirSync, statSync } from "node:fs"
+import { join } from "node:path"
 import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as NodeFolder from "../../src/cli/NodeFolder.js"
 import * as StateMachine from "../../src/machine/StateMachine.js"
 import { open, openMemory } from "../../src/promise/index.js"
 import type { Options } from "../../src/promise/index.js"
@@ -92,8 +94,10 @@ describe("a peer port that other machines could reach", () => {
   ])(
     "is refused without a secret, before the node has a file: %j",
     ([more, isRefused]) =>
-      Effect.map(outcomeOf(more), (outcome) =>
-        expect(outcome).toEqual({ isRefused, hasFiles: !isRefused }))
+      Effect.map(
+        outcomeOf(more),
+        (outcome) => expect(outcome).toEqual({ isRefused, hasFiles: !isRefused })
+      )
   )
 
   it.scopedLive("is refused for a state machine, too", () =>
@@ -103,11 +107,46 @@ describe("a peer port that other machines could reach", () => {
     }))
 })
 
+describe("the data folder", () => {
+  it.scopedLive("has no file that all users can read, even if it existed before", () =>
+    Effect.gen(function*() {
+      const data = yield* temporaryFolder
+      yield* run(alone(data, {}), "always")
+      const files = readdirSync(data).filter((name) => statSync(join(data, name)).isFile())
+      assert.isNotEmpty(files)
+      assert.isEmpty(files.filter((name) => (statSync(join(data, name)).mode & 0o007) !== 0))
+    }))
+
+  it.scopedLive("is not begun empty inside or above the data of its node", () =>
+    Effect.gen(function*() {
+      const above = yield* temporaryFolder
+      const data = join(above, "old")
+      yield* run(alone(data, {}), "always")
+      for (const folder of [above, join(data, "n1")]) {
+        const refusal = `${data} has the data of n1`
+        assert.include(yield* refusalOf(RaftCache.layer(alone(folder, {}))), refusal)
+        assert.include((yield* Effect.flip(NodeFolder.choose(folder, "n1"))).message, refusal)
+      }
+    }))
+
+  it.scopedLive("may be beside old data, or inside that of another node or cluster", () =>
+    Effect.gen(function*() {
+      const above = yield* temporaryFolder
+      const data = join(above, "node.old")
+      yield* run(alone(data, {}), "always")
+      yield* NodeFolder.choose(join(above, "node"), "n1")
+      yield* NodeFolder.choose(join(data, "n2"), "n2")
+      yield* Effect.scoped(
+        Layer.build(StateMachine.layer(Counter, alone(join(data, "counter"), {})))
+      )
+    }))
+})
+
 describe("a cluster whose log has the sync mode everysec", () => {
-  it.scopedLive("keeps it if no option asks for another", () =>
+  it.scopedLive("returns to always if no option asks for it", () =>
     Effect.gen(function*() {
       const data = yield* temporaryFolder
       yield* run(alone(data, { sync: "everysec" }), "everysec")
-      yield* run(alone(data, {}), "everysec")
+      yield* run(alone(data, {}), "always")
     }))
 })
