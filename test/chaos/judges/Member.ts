@@ -65,7 +65,9 @@ const { at, data, id, peers } = flags
 
 const embed = async () => {
   const port = Number(flags.redis.split(":")[1])
-  const cache = await open({ ...judge.options, id, data, peers, redis: { port }, log: () => {} })
+  // Only the members are in its network.
+  const own = { id, data, peers, protectedMode: false, redis: { port }, log: () => {} }
+  const cache = await open({ ...judge.options, ...own })
   const client = await RespClient.connect(port)
   return { cache, redis: (...words: ReadonlyArray<string>) => client.send(...words) }
 }
