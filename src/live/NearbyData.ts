@@ -25,8 +25,8 @@ export const refuse = (
       return yield* new StorageError({
         reason: "Foreign",
         message: `${path} has no data, but ${folder} has the data of ${found.value.nodeId}. The ` +
-          `node does not start without it. Set --data (option data) to ${folder}. To start empty, ` +
-          "move that data away, or choose a folder that is neither inside nor above it"
+          `node does not start without it. Set --data (option data) to ${folder}. To start ` +
+          "empty, move that data away, or choose a folder that is neither inside nor above it"
       })
     }
   })
