@@ -264,6 +264,7 @@ export const nextSteps = (
     "Members of the old cluster cannot connect to it.",
     `Start it: ${startCommand(location, self)}`,
     `Then add new nodes: ${JoinCommand.joinAs("NEW")}`,
+    "Give each node your usual flags, too, such as those for the secret and the password.",
     ""
   ].join("\n")
 

@@ -2,6 +2,7 @@
  * Runs the simulator in a test, once for each seed. Throws an error with all details if a run
  * violates an invariant.
  */
+import * as OptionNames from "../api/OptionNames.js"
 import type { Application } from "./Application.js"
 import type { Scenario } from "./faults/Scenario.js"
 import * as Replay from "./report/Replay.js"
@@ -29,6 +30,8 @@ export interface Options {
    */
   readonly shrinkRuns?: number
 }
+
+const NAMES = ["seeds", "nodes", "application", "adjust", "shrinkRuns"]
 
 /** The totals of all runs. */
 export interface Summary {
@@ -73,6 +76,8 @@ export class CheckFailure extends Error {
  * ```
  */
 export const check = (options: Options, howToRepeat?: (seed: number) => string): Summary => {
+  const mistake = OptionNames.mistakeIn("Check.check", options, NAMES)
+  if (mistake !== undefined) throw new TypeError(mistake)
   const { seeds, shrinkRuns: _, ...how } = options
   const [from, to] = typeof seeds === "number" ? [1, seeds] as const : seeds
   if (!Number.isInteger(from) || !Number.isInteger(to) || from > to) {

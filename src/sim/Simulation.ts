@@ -5,6 +5,7 @@
  * give the same run, event by event.
  */
 import { Effect } from "effect"
+import * as OptionNames from "../api/OptionNames.js"
 import type { Application } from "./Application.js"
 import * as Applications from "./Applications.js"
 import { Fleet } from "./clients/Fleet.js"
@@ -65,6 +66,8 @@ export interface Options extends RunOptions {
   readonly adjust?: (drawn: Scenario) => Scenario
 }
 
+const NAMES = ["seed", "nodes", "adjust", "application", "decisions", "record"]
+
 /**
  * Runs the scenario of a seed. The same options give the same report, on any machine.
  *
@@ -74,6 +77,8 @@ export interface Options extends RunOptions {
  * ```
  */
 export const simulate = (options: Options = {}): Report => {
+  const mistake = OptionNames.mistakeIn("Simulation.simulate", options, NAMES)
+  if (mistake !== undefined) throw new TypeError(mistake)
   const { adjust = (drawn) => drawn, seed = 1, ...rest } = options
   return run(adjust(Swarm.draw(seed, rest)), rest)
 }
