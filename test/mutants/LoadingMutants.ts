@@ -86,7 +86,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "property.value",
     test: {
       file: "promise/CachedValues.test.ts",
-      name: "a value comes back as it was at any depth, or that is reported"
+      name: "a value comes back as it was at any depth, or is not stored"
     }
   },
   {

@@ -1,14 +1,23 @@
 /** Copies a value that cannot be stored, so that one caller's changes do not reach another. */
+import { types } from "node:util"
+import { isOpaque, isSubclass } from "./Flaws.js"
 
-/** A plain object may be of another realm, as under Jest. */
-const isPlain = (value: unknown): value is object => {
-  if (typeof value !== "object" || value === null) return false
-  const prototype: unknown = Object.getPrototypeOf(value)
-  if (Array.isArray(value)) return Array.isArray(prototype)
-  return prototype === null || Object.getPrototypeOf(prototype) === null
+/**
+ * A value of the same class without contents. Undefined for other classes and for subclasses, whose
+ * private fields cannot be copied. A class may be of another realm, as under Jest.
+ */
+const blankOf = (value: object): object | undefined => {
+  if (isOpaque(value)) return undefined
+  if (types.isDate(value)) return isSubclass(value, "Date") ? undefined : new Date(value)
+  if (types.isMap(value)) return isSubclass(value, "Map") ? undefined : new Map()
+  if (types.isSet(value)) return isSubclass(value, "Set") ? undefined : new Set()
+  const prototype: object | null = Object.getPrototypeOf(value)
+  if (Array.isArray(value)) return Array.isArray(prototype) ? [] : undefined
+  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null
+  return isPlain ? Object.create(prototype) : undefined
 }
 
-/** Its plain objects and arrays are new. Instances stay as they are, with their contents. */
+/** Its plain objects, arrays, dates, maps and sets are new. Other instances stay as they are. */
 export const of = (value: unknown): unknown => {
   try {
     return deepCopyOf(value)
@@ -21,15 +30,18 @@ export const of = (value: unknown): unknown => {
 const deepCopyOf = (value: unknown): unknown => {
   const copies = new Map<object, object>()
   const copyOf = (part: unknown): unknown => {
-    if (!isPlain(part)) return part
-    if (!copies.has(part)) {
-      copies.set(part, Array.isArray(part) ? [] : Object.create(Object.getPrototypeOf(part)))
-    }
-    return copies.get(part)
+    if (typeof part !== "object" || part === null) return part
+    const copy = copies.get(part) ?? blankOf(part)
+    if (copy !== undefined) copies.set(part, copy)
+    return copy ?? part
   }
   const result = copyOf(value)
   // The loop also visits what it adds, so no depth overflows the stack.
   for (const [original, copy] of copies) {
+    if (types.isMap(copy)) {
+      for (const [key, item] of original as typeof copy) copy.set(copyOf(key), copyOf(item))
+    }
+    if (types.isSet(copy)) { for (const item of original as typeof copy) copy.add(copyOf(item)) }
     for (const name of Reflect.ownKeys(original)) {
       const property = Object.getOwnPropertyDescriptor(original, name)
       if (property === undefined) continue
