@@ -36,6 +36,24 @@ describe.each([["5", Keyv], ["6", Keyv6]])("Keyv %s", (version, Made) => {
     expect(await all[1].hasMany(["b:c", "d"])).toEqual([true, false])
   })
 
+  it("tells which keys of deleteMany existed, in the form of its version", async () => {
+    const keyv = open("codes")
+    await keyv.set("valid", 1)
+    const redeem = () => keyv.deleteMany(["made up", "valid", "valid"])
+    expect(await Promise.all([redeem(), redeem()]))
+      .toEqual(version === "5" ? [true, false] : [[false, true, false], [false, false, false]])
+  })
+
+  it("treats a negative TTL as Keyv's own store does", async () => {
+    const outcomeOf = async (keyv) => {
+      await keyv.set("a", "old")
+      await keyv.set("a", 1, -5_000)
+      await keyv.setMany([{ key: "b", value: 1, ttl: -1 }, { key: "c", value: 1, ttl: 0 }])
+      return await keyv.hasMany(["a", "b", "c"])
+    }
+    expect(await outcomeOf(open("negative"))).toEqual(await outcomeOf(new Made()))
+  })
+
   it("gives the cluster the TTL, and takes long lists", async () => {
     const keyv = open("lists")
     const keys = Array.from({ length: 3_000 }, (_each, at) => `${at}`)

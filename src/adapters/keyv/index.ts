@@ -16,7 +16,7 @@ export interface KeyvStoreOptions {
 export interface KeyvEntry {
   readonly key: string
   readonly value: unknown
-  /** In milliseconds. Without it, or with 0, the key does not expire. */
+  /** In milliseconds. Without it, or with 0, the key does not expire. Below 0, it is deleted. */
   readonly ttl?: number | undefined
 }
 
@@ -27,10 +27,13 @@ const textOf = (value: unknown): string => {
   return value
 }
 
-/** A TTL from the environment is a text. The cache judges one that is no number, such as `"1h"`. */
+/**
+ * A TTL from the environment is a text. The cache judges one that is no number, such as `"1h"`. For
+ * Keyv, 0 means no TTL. For the cache, it means that the key has expired.
+ */
 const lifeOf = (ttl: number | undefined): Entry[2] => {
   const millis = Number(ttl || 0)
-  return { ttl: Number.isNaN(millis) ? ttl : millis > 0 ? millis : Infinity }
+  return { ttl: Number.isNaN(millis) ? ttl : millis === 0 ? Infinity : Math.max(0, millis) }
 }
 
 /**
@@ -48,6 +51,7 @@ export class KeyvStore extends EventEmitter {
   readonly opts = { dialect: "redis", url: "" }
   readonly #keys: Promise<OrderedKeys>
   readonly #prefix: string
+  #isOfKeyv6 = false
 
   constructor(cache: Given, options: KeyvStoreOptions = {}) {
     super()
@@ -58,6 +62,8 @@ export class KeyvStore extends EventEmitter {
     )
     // Each call rejects instead.
     this.#keys.catch(() => {})
+    // The versions expect different results of `deleteMany`. Only Keyv 6 asks a store for this.
+    Object.defineProperty(this, "capabilities", { get: () => void (this.#isOfKeyv6 = true) })
   }
 
   async get<Value = string>(key: string): Promise<Value | undefined> {
@@ -91,12 +97,13 @@ export class KeyvStore extends EventEmitter {
   }
 
   async delete(key: string): Promise<boolean> {
-    return await this.deleteMany([key])
+    return (await (await this.#keys).delete(this.#keysOf([key])))[0]!
   }
 
-  /** Returns whether any of the keys existed. */
-  async deleteMany(keys: ReadonlyArray<string>): Promise<boolean> {
-    return await (await this.#keys).delete(this.#keysOf(keys))
+  /** Returns whether any of the keys existed. Under Keyv 6, it returns that for each key. */
+  async deleteMany<Result = boolean>(keys: ReadonlyArray<string>): Promise<Result> {
+    const existed = await (await this.#keys).delete(this.#keysOf(keys), this.#isOfKeyv6)
+    return (this.#isOfKeyv6 ? existed : existed.includes(true)) as Result
   }
 
   /** Deletes the keys of its namespace. */

@@ -6,6 +6,7 @@ import { Connection } from "./Connection.js"
 import * as Incremental from "./Incremental.js"
 import * as Internals from "./Internals.js"
 import type { IncrementalClass, UseCacheHandler } from "./Internals.js"
+import * as Tags from "./Tags.js"
 import * as UseCache from "./UseCache.js"
 
 export interface NextCacheOptions {
@@ -46,7 +47,11 @@ const listOf = (tags: Iterable<string>): Array<string> => {
 
 const joined = (Handler: IncrementalClass, useCache: UseCacheHandler): NextCache =>
   Object.assign(class extends Handler {}, useCache, {
-    invalidate: async (tags: Iterable<string>) => await useCache.updateTags(listOf(tags))
+    invalidate: async (tags: Iterable<string>) =>
+      // `cached` has its tags without the encoding of Next.js.
+      await useCache.updateTags([
+        ...new Set(listOf(tags).flatMap((tag) => [tag, Tags.encoded(tag)]))
+      ])
   })
 
 /** `next build` and `next dev` keep Next.js's own caches, and need no cluster. */
