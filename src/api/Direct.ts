@@ -15,5 +15,11 @@ export interface WithSync<Arguments extends ReadonlyArray<unknown>, A> {
 /** The option that says that `signal` stands for an interruption, which takes no write back. */
 export const interrupts: unique symbol = Symbol.for("raftcache/interrupts")
 
-/** The option of `command` that says that the caller repeats a blocking command by itself. */
-export const polls: unique symbol = Symbol.for("raftcache/polls")
+/**
+ * The option of `command` for a connection of `layerRedis`: a function that tells whether it is
+ * closed. That ends the wait of a blocking command, and the option `timeout` then does not.
+ */
+export const isClosed: unique symbol = Symbol.for("raftcache/isClosed")
+
+/** The option of `command` that times a blocking command by the clock of Effect 4. */
+export const timer: unique symbol = Symbol.for("raftcache/timer")

@@ -58,6 +58,13 @@ export const withSignal = <A, E, R>(
     (outer) => Effect.provideService(self, CurrentOptions, { ...outer, signal })
   )
 
+/** For a request whose answer must not be missed. It still has the layer's `requestTimeout`. */
+export const withoutTimeout = <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.flatMap(
+    CurrentOptions,
+    ({ reads }) => Effect.provideService(self, CurrentOptions, { reads })
+  )
+
 /** A request whose caller may stop waiting for it. It may be answered even after that. */
 export interface Pending<E> {
   /** Takes the request back, unless it has been sent. */

@@ -1,13 +1,11 @@
 /** The cache as the service `Redis` of Effect 4, on which the stores of Effect for Redis run. */
 import { Deferred, Effect, Fiber, Layer, Stream } from "effect-4"
 import type * as Upstream from "effect-4/persistence/Redis"
+import * as Direct from "../api/Direct.js"
 import * as Adapter from "./Adapter.js"
-import * as Blocking from "./Blocking.js"
-import { Unavailable } from "./CacheError.js"
 import type { RaftCache } from "./CacheService.js"
 import * as Messages from "./Messages.js"
-
-const CLOSED = "the command has stopped waiting, because its connection or layerRedis was closed"
+import * as Splitting from "./Splitting.js"
 
 /** Runs a request on the cache, and converts its error. */
 type Run = <A>(
@@ -16,13 +14,15 @@ type Run = <A>(
 
 /** Commands do not hold each other up, so a connection is only a way to end those that wait. */
 const connect = (run: Run) =>
-  Effect.map(Deferred.make<never, Unavailable>(), (closed) => ({
-    send: <A>(...words: ReadonlyArray<string>) =>
-      run(Blocking.send(words, Deferred.await(closed))) as Effect.Effect<A, Upstream.RedisError>,
-    close: Effect.asVoid(
-      Deferred.failSync(closed, () => new Unavailable({ reason: "Stopping", message: CLOSED }))
-    )
-  }))
+  Effect.sync(() => {
+    let isClosed = false
+    const options = { [Direct.isClosed]: (): boolean => isClosed }
+    return {
+      send: <A>(...words: ReadonlyArray<string>) =>
+        run(Splitting.send(words, options)) as Effect.Effect<A, Upstream.RedisError>,
+      close: Effect.sync(() => void (isClosed = true))
+    }
+  })
 
 /** Subscribes again after a gap, as the layer of Effect for Node.js does. */
 const subscribe =
@@ -55,8 +55,7 @@ const subscribe =
 
 /**
  * The service `Redis` of `effect/persistence`. It supports the same commands as
- * `RaftCache.command`, but here blocking commands do wait. The `cause` of a `RedisError` is the
- * error of the cache.
+ * `RaftCache.command`. The `cause` of a `RedisError` is the error of the cache.
  *
  * ```ts
  * const RedisLive = layerRedis.pipe(Layer.provide(CacheLive))

@@ -12,9 +12,9 @@ import { command } from "./RaftCache.js"
 /** So many of the longest keys fit into one reply. */
 const PAGE_KEYS = 250
 
-export type Words = ReadonlyArray<string>
+type Words = ReadonlyArray<string>
 
-export type Request<A> = Effect.Effect<A, WriteError, RaftCache>
+type Request<A> = Effect.Effect<A, WriteError, RaftCache>
 
 const partlyDeleted = (error: WriteError): WriteError =>
   error._tag === "UnknownOutcome" ? error : new UnknownOutcome({
@@ -45,8 +45,8 @@ const scan = (pattern: string): Request<Reply> =>
   })
 
 /** Like `command`, but `KEYS` and `DEL` have no limit of size. */
-export const send = (words: Words): Request<Reply> =>
-  Effect.catchTag(command(words), "Invalid", (error) => {
+export const send = (words: Words, options?: object): Request<Reply> =>
+  Effect.catchTag(command(words, options), "Invalid", (error) => {
     if (error.reason !== "TooLarge") return Effect.fail(error)
     switch (String(words[0]).toUpperCase()) {
       case "DEL":

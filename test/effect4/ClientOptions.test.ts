@@ -1,20 +1,14 @@
 /** `failFast`, `maxWait` and `timedOut` with Effect 4. test/promise has their rules. */
-import { Duration, Effect, Layer, Logger } from "effect-4"
+import { Duration, Effect, Layer } from "effect-4"
 import { KeyValueStore } from "effect-4/persistence/KeyValueStore"
 import { Redis } from "effect-4/persistence/Redis"
 import { expect, it } from "vitest"
 import { layerKeyValueStore, layerRedis, Lease, RaftCache } from "../../src/effect4/index.js"
-import { serve } from "../entrances/Connected.js"
 import { freePorts } from "../process/Cluster.js"
 
-const withStores = <E>(cache: Layer.Layer<RaftCache.RaftCache, E>, logged: Array<unknown> = []) =>
+const withStores = <E>(cache: Layer.Layer<RaftCache.RaftCache, E>) =>
   Effect.provide(
-    Layer.merge(layerRedis, layerKeyValueStore({ prefix: "s:" })).pipe(
-      Layer.provideMerge(cache),
-      Layer.provide(Logger.layer([
-        Logger.make(({ logLevel, message }) => logLevel === "Warn" && logged.push(`${message}`))
-      ]))
-    )
+    Layer.provideMerge(Layer.merge(layerRedis, layerKeyValueStore({ prefix: "s:" })), cache)
   )
 
 it("failFast fails calls, but not those of the adapters", async () => {
@@ -35,12 +29,3 @@ it("maxWait takes a Duration, and its error has timedOut", () =>
     const held = Lease.hold("a", () => Effect.void, { maxWait: Duration.millis(5) })
     expect(yield* Effect.flip(held)).toMatchObject({ _tag: "Unavailable", timedOut: true })
   }).pipe(Effect.scoped, withStores(RaftCache.layerMemory), Effect.runPromise))
-
-it("a blocking command causes a warning, except in the service Redis, where it waits", async () => {
-  const logged: Array<unknown> = []
-  await Effect.gen(function*() {
-    yield* (yield* Redis).send("BLPOP", "q", "0.001")
-    yield* RaftCache.command(["BRPOP", "q", 1])
-  }).pipe(withStores(RaftCache.layerClient(await serve()), logged), Effect.runPromise)
-  expect(logged).toEqual([expect.stringContaining("BRPOP has returned null")])
-})

@@ -3,6 +3,7 @@ import { Clock, Effect, Fiber, Layer, Option, Queue } from "effect-4"
 import type { Scope } from "effect-4"
 import { KeyValueStore } from "effect-4/persistence/KeyValueStore"
 import { Redis, script } from "effect-4/persistence/Redis"
+import { TestClock } from "effect-4/testing"
 import { describe, expect, it, vi } from "vitest"
 import { layerKeyValueStore, layerRedis, RaftCache } from "../../src/effect4/index.js"
 import { serve } from "../entrances/Connected.js"
@@ -22,25 +23,9 @@ const run = (
 const send = (line: string) =>
   Redis.use((redis) => redis.send(...line.split(" ") as [string, ...Array<string>]))
 
-/**
- * Starts a command, and returns when it waits: it sleeps, on a clock of its own. `wake` ends that
- * sleep, and `asleep` waits for the next one.
- */
+/** Starts a command, and returns when its first attempt has found nothing. */
 const waiting = <A, E, R>(command: Effect.Effect<A, E, R>) =>
-  Effect.gen(function*() {
-    const [sleeps, wakes] = [yield* Queue.unbounded<void>(), yield* Queue.unbounded<void>()]
-    const clock: Clock.Clock = Object.assign(Object.create(yield* Clock.Clock), {
-      sleep: () => Effect.andThen(Queue.offer(sleeps, undefined), Queue.take(wakes))
-    })
-    const fiber = yield* Effect.forkDetach(Effect.provideService(command, Clock.Clock, clock))
-    const asleep = Queue.take(sleeps)
-    yield* asleep
-    return { asleep, fiber, wake: Queue.offer(wakes, undefined) }
-  })
-
-const appliedIndex = RaftCache.RaftCache.use(({ status }) =>
-  Effect.map(status, (status) => status.appliedIndex)
-)
+  Effect.tap(Effect.forkDetach(command, { startImmediately: true }), () => send("DEL after"))
 
 describe("Redis", () => {
   it("loads a script again after SCRIPT FLUSH", () =>
@@ -58,27 +43,29 @@ describe("Redis", () => {
       })
   )
 
-  it.for(
-    [
-      ["blpop other k 0", "RPUSH k a", ["k", "a"]],
-      ["BLMOVE k to LEFT LEFT 0", "RPUSH k a", "a"],
-      ["BZMPOP 0 2 other k MIN", "ZADD k 1 a", ["k", [["a", "1"]]]],
-      ["XREAD BLOCK 0 STREAMS x $", "XADD x 2-0 f b", [["x", [["2-0", ["f", "b"]]]]]],
-      ["XREADGROUP GROUP streams c BLOCK 0 STREAMS x >", "XADD x 2-0 f b", [["x", [["2-0", [
-        "f",
-        "b"
-      ]]]]]]
-    ] as const
-  )("%s waits for %s, without writes", ([line, write, reply]) =>
+  it("a blocking command waits for an item, also beyond the option timeout", () =>
     run(function*() {
-      yield* Effect.all([send("XADD x 1-0 f a"), send("XGROUP CREATE x streams $")])
-      const { asleep, fiber, wake } = yield* waiting(send(line))
-      const before = yield* appliedIndex
-      yield* Effect.repeat(Effect.andThen(wake, asleep), { times: 3 })
-      expect([fiber.pollUnsafe(), yield* appliedIndex]).toEqual([undefined, before])
-      yield* send(write)
-      yield* wake
-      expect(yield* Fiber.join(fiber)).toEqual(reply)
+      const clock = yield* TestClock.make()
+      const popping = RaftCache.withRequestOptions({ timeout: "1 minute" })(send("BLPOP k 0"))
+      const fiber = yield* waiting(Effect.provideService(popping, Clock.Clock, clock))
+      yield* clock.adjust("1 hour")
+      yield* send("RPUSH k a")
+      expect(yield* Fiber.join(fiber)).toEqual(["k", "a"])
+    }))
+
+  it("the timeout of a blocking command follows TestClock", () =>
+    run(function*() {
+      const clock = yield* TestClock.make()
+      const fiber = yield* waiting(Effect.provideService(send("BLPOP k 3600"), Clock.Clock, clock))
+      yield* clock.adjust("1 hour")
+      expect(yield* Fiber.join(fiber)).toBe(null)
+    }))
+
+  it("an interrupted blocking command puts back what it has taken", () =>
+    run(function*() {
+      yield* send("RPUSH k a b")
+      yield* Fiber.interrupt(yield* Effect.forkChild(send("BLPOP k 0"), { startImmediately: true }))
+      expect(yield* send("LRANGE k 0 -1")).toEqual(["a", "b"])
     }))
 
   it("a blocking command returns null after its timeout", () =>
@@ -104,7 +91,7 @@ describe("Redis", () => {
         const connections = yield* Effect.replicateEffect((yield* Redis).reserve, 11)
         return yield* Effect.forEach(connections, (each) => waiting(each.send("BLPOP", "k", "0")))
       }).pipe(Effect.scoped, Effect.provide(Layer.fresh(layerRedis)))
-      for (const { fiber } of commands) {
+      for (const fiber of commands) {
         expect((yield* Effect.flip(Fiber.join(fiber))).cause).toMatchObject({ reason: "Stopping" })
       }
     }))

@@ -50,9 +50,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "T44",
     title: "A blocking command of layerRedis times out when the date is set forward",
     source: "analysis",
-    file: "effect4/Blocking.ts",
-    find: "timer.pollUnsafe() !== undefined",
-    replace: "timer.pollUnsafe() || -Date.now() + Date.now() > blocking.timeoutMillis",
+    file: "cache/commands/Blocking.ts",
+    find: "} while (yield* AsyncContext.keep(next))",
+    replace: "} while (-Date.now() + Date.now() < 60_000 && (yield* AsyncContext.keep(next)))",
     test: {
       file: "effect4/Persistence.medium.test.ts",
       name: "a blocking command keeps its timeout while the date jumps by 1 h"

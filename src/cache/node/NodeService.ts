@@ -2,8 +2,9 @@
  * Makes the service `RaftCache` from the services of a node. The node may run in production or in a
  * test.
  */
-import { Context, Effect, Either, Layer } from "effect"
+import { Context, Effect, Either, Layer, Option } from "effect"
 import type { Clock } from "effect"
+import * as Headcount from "../../access/node/Headcount.js"
 import * as LocalStore from "../../access/node/LocalStore.js"
 import * as AsyncContext from "../../live/AsyncContext.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
@@ -11,6 +12,7 @@ import { Node } from "../../node/Node.js"
 import * as MembershipRefusals from "../../node/requests/MembershipRefusals.js"
 import type { Change } from "../../node/requests/Memberships.js"
 import type { NewMember } from "../../raft/Event.js"
+import { Endpoints } from "../../service/Endpoints.js"
 import * as Members from "../../service/Members.js"
 import * as Arguments from "../Arguments.js"
 import * as CacheError from "../CacheError.js"
@@ -85,12 +87,11 @@ export const layer = (
   Layer.scopedContext(
     Effect.gen(function*() {
       const node = yield* Node
-      const requests = yield* NodeRequests.make(
-        node,
-        yield* LocalStore.LocalStore,
-        settings,
-        yield* clock
-      )
+      const store = yield* LocalStore.LocalStore
+      // A simulated node has no endpoints.
+      const endpoints = yield* Effect.serviceOption(Endpoints)
+      if (Option.isSome(endpoints)) Headcount.of(store).join(endpoints.value.subscriptions)
+      const requests = yield* NodeRequests.make(node, store, settings, yield* clock)
       const monitor = yield* Monitor.current
       const cache = RaftCache.of({
         ...KeyRequests.make(requests),

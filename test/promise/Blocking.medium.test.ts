@@ -1,0 +1,156 @@
+/** `command` gives the replies of Redis: blocking commands wait, and PUBLISH counts. */
+import { Effect, Fiber } from "effect"
+import { afterEach, describe, expect, it, onTestFinished } from "vitest"
+import { RaftCache } from "../../src/index.js"
+import { connect, open, openMemory } from "../../src/promise/index.js"
+import type { OpenCache, ReadOptions } from "../../src/promise/index.js"
+import { serve } from "../entrances/Connected.js"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.js"
+import { eventually } from "../process/Eventually.js"
+
+afterEach(cleanUp)
+
+const log = (): void => {}
+
+const sender = (cache: OpenCache) => (line: string, options?: ReadOptions) =>
+  cache.command(line.split(" "), options)
+
+describe.each([
+  ["a node", () => openMemory()],
+  ["a client", async () => connect({ at: await serve(), log })]
+])("at %s", (_, opening) => {
+  const start = async () => {
+    const cache = await opening()
+    onTestFinished(() => cache.close())
+    const send = sender(cache)
+    await Promise.all([send("XADD x 1-0 f a"), send("XGROUP CREATE x BLOCK $")])
+    return { cache, send }
+  }
+
+  it.each([
+    ["blpop other k 0", "RPUSH k é", ["k", "é"]],
+    ["BRPOP k 600", "RPUSH k a b", ["k", "b"]],
+    ["BLMOVE k to LEFT LEFT 0", "RPUSH k a", "a"],
+    ["BRPOPLPUSH k to 0", "RPUSH k a", "a"],
+    ["BLMPOP 0 2 other k LEFT COUNT 2", "RPUSH k a b", ["k", ["a", "b"]]],
+    ["BZPOPMIN k 0", "ZADD k 1 a", ["k", "a", "1"]],
+    ["BZPOPMAX k 0", "ZADD k 1 a", ["k", "a", "1"]],
+    ["BZMPOP 0 2 other k MIN", "ZADD k 1 a", ["k", [["a", "1"]]]],
+    ["XREAD block 0 STREAMS y x $ $", "XADD x 2-0 f b", [["x", [["2-0", ["f", "b"]]]]]],
+    ["XREADGROUP GROUP BLOCK c BLOCK 0 STREAMS x >", "XADD x 2 f b", [["x", [["2-0", ["f", "b"]]]]]]
+  ])("%s waits for %s, without writes", async (line, write, reply) => {
+    const { cache, send } = await start()
+    const waiting = send(line)
+    await send("XREAD BLOCK 1 STREAMS none $")
+    const before = await cache.set("mark", "1")
+    await send("XREAD BLOCK 160 STREAMS none $")
+    // One more entry may carry the time.
+    expect(await cache.set("mark", "2")).toBeLessThanOrEqual(before + 2)
+    await send(write)
+    expect(await waiting).toEqual(reply)
+  })
+
+  it.each([
+    "BLPOP k 0.001",
+    "XREAD BLOCK 1 STREAMS x $",
+    "XREAD STREAMS BLOCK 0",
+    "XREADGROUP GROUP BLOCK 0 STREAMS x >"
+  ])("%s returns null", async (line) => {
+    expect(await (await start()).send(line)).toBe(null)
+  })
+
+  it("a signal, a timeout and close end the wait, which then takes nothing", async () => {
+    const { cache, send } = await start()
+    const aborting = new AbortController()
+    const aborted = send("BLPOP k 0", { signal: aborting.signal }).catch((reason) => reason)
+    const closed = send("BLPOP never 0").catch((error) => error)
+    await expect(send("BLPOP k 0", { timeout: 20 }))
+      .rejects.toMatchObject({ code: "Unavailable", timedOut: true })
+    aborting.abort("enough")
+    expect(await aborted).toBe("enough")
+    await send("RPUSH k a")
+    await send("BLPOP none 0.06")
+    expect(await send("LLEN k")).toBe(1)
+    await cache.close()
+    expect(await closed).toMatchObject({ code: "Unavailable", reason: "Stopping" })
+  })
+
+  it("an item is returned or stays, however soon the signal follows the call", async () => {
+    const { cache, send } = await start()
+    const taken: Array<unknown> = []
+    for (let turns = 0; turns < 10; turns++) {
+      await send(`RPUSH k ${turns}`)
+      const aborting = new AbortController()
+      const popping = cache.command(["BLPOP", "k", 0], { as: "strings", signal: aborting.signal })
+      for (let turn = 0; turn < turns; turn++) await new Promise(setImmediate)
+      aborting.abort()
+      await popping.then(([, item]) => taken.push(item), () => {})
+    }
+    expect([taken, await send("LRANGE k 0 -1")].flat().join("")).toBe("0123456789")
+  })
+})
+
+it.each(["node", "client"])("close of a %s loses no item that is being taken", async (kind) => {
+  const [port, redisPort] = await freePorts(2)
+  const options = { id: "n1", peers: `n1=127.0.0.1:${port}`, data: temporaryFolder(), log }
+  const opening = () => open({ ...options, redis: { host: "127.0.0.1", port: redisPort! } })
+  for (let turns = 0; turns < 3; turns++) {
+    const node = await opening()
+    const cache = kind === "node" ? node : await connect({ at: `127.0.0.1:${redisPort}`, log })
+    await sender(cache)("RPUSH k a")
+    const popping = sender(cache)("BLPOP k 0").then(() => 1, () => 0)
+    for (let turn = 0; turn < turns; turn++) await new Promise(setImmediate)
+    await cache.close()
+    await node.close()
+    await using reopened = await opening()
+    expect(await popping + Number(await sender(reopened)("DEL k"))).toBe(1)
+  }
+})
+
+it.each([
+  ["RPUSH k a b c", "BLMPOP 0 1 k LEFT COUNT 2", "LRANGE k 0 -1"],
+  ["RPUSH k a b c", "BLMPOP 0 1 k RIGHT COUNT 2", "LRANGE k 0 -1"],
+  ["RPUSH k a b c", "BRPOP k 0", "LRANGE k 0 -1"],
+  ["ZADD k 1 a 2.5 b", "BZPOPMAX k 0", "ZRANGE k 0 -1 WITHSCORES"],
+  ["ZADD k 1 a 2.5 b", "BZMPOP 0 1 k MIN COUNT 2", "ZRANGE k 0 -1 WITHSCORES"]
+])("after %s, an interrupted %s puts its items back", (fill, pop, list) =>
+  Effect.gen(function*() {
+    const wordsOf = (line: string) =>
+      line.split(" ").map((word) => word === "b" ? Uint8Array.of(255) : word)
+    const contents = RaftCache.command(wordsOf(list), { bytes: true })
+    yield* RaftCache.command(wordsOf(fill))
+    const before = yield* contents
+    const fiber = yield* Effect.fork(RaftCache.command(wordsOf(pop)))
+    yield* Effect.yieldNow()
+    yield* Fiber.interrupt(fiber)
+    expect(yield* contents).toEqual(before)
+  }).pipe(Effect.provide(RaftCache.layerMemory), Effect.runPromise))
+
+it("PUBLISH of a node in memory counts its subscribers", async () => {
+  await using cache = await openMemory()
+  const messages = await cache.messages.channel("news").subscribe()
+  const publish = () =>
+    Promise.all(["PUBLISH news a", "SPUBLISH news a"].map((each) => sender(cache)(each)))
+  expect(await publish()).toEqual([1, 0])
+  await messages[Symbol.asyncDispose]()
+  expect(await publish()).toEqual([0, 0])
+})
+
+it("PUBLISH and SPUBLISH count all kinds of subscribers at all nodes", async () => {
+  const { nodes } = await Cluster.start({ size: 2 })
+  const clients = await Promise.all(nodes.map(async (node) => {
+    const cache = await connect({ at: `127.0.0.1:${node.redisPort}`, log })
+    onTestFinished(() => cache.close())
+    await cache.messages.channel("news").subscribe()
+    for (const line of ["SUBSCRIBE news", "PSUBSCRIBE n*", "SSUBSCRIBE news"]) {
+      await (await node.connect()).send(...line.split(" "))
+    }
+    return cache
+  }))
+  const send = sender(clients[0]!)
+  await eventually(async () => await send("PUBLISH news a") === 6 || undefined)
+  await eventually(async () => await send("SPUBLISH news a") === 2 || undefined)
+  expect(await (await nodes[0]!.connect()).send("PUBLISH", "news", "a")).toBe(6)
+  await clients[1]!.close()
+  await eventually(async () => await send("PUBLISH news a") === 5 || undefined)
+})
