@@ -227,6 +227,15 @@ export const importing = {
   fromTlsCert: { ...file, help: "client certificate for the source (mTLS)" },
   fromTlsKey: { ...file, help: "private key of --from-tls-cert" },
   follow: { ...Flag.toggle, help: "go on copying the keys that change, until Ctrl-C" },
+  replace: {
+    ...Flag.toggle,
+    help: "import although the target has keys, and overwrite those with the same names"
+  },
+  ignoreClusterMode: {
+    ...Flag.toggle,
+    help: "import although only one of source and target answers as a Redis Cluster. Programs " +
+      "that detect a cluster then do not find their data"
+  },
   clusters: {
     ...Flag.refine(Flag.text("LIST"), RedisUrl.parseList),
     help: "if --at is Envoy: the address or URL of one node of each cluster behind it"

@@ -171,15 +171,16 @@ const importing = `Copy the keys of a Redis server or an RDB file, with their TT
   raftcache import --from URL [options]
   raftcache import --from FILE.rdb [options]
 
-Keys of the same name are replaced. Exit code 1: something was not copied, and
-is named in the output.
+The target must be empty, and have the cluster mode of the source. A file
+counts as standalone. Exit code 1: something was not copied, and is named in the
+output.
 
 ${FlagsHelp.of(CommandFlags.importing)}
 
 Example:
 
   raftcache import --from redis://10.0.0.9:6379 --at 10.0.0.1:6379 --follow
-  raftcache import --from dump.rdb --at 10.0.0.1:6379
+  raftcache import --from dump.rdb --at 10.0.0.1:6379 --ignore-cluster-mode
 `
 
 const exporting = `Write the data of a running cluster to an RDB file, from which Redis starts
