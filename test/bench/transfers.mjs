@@ -6,6 +6,7 @@
  *   npm run bench -- transfers [--mb 200] [--only store,import,distance] [--beside MAIN]
  */
 import assert from "node:assert"
+import { execFileSync } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { join, resolve } from "node:path"
 import { setTimeout } from "node:timers/promises"
@@ -129,6 +130,11 @@ const processorSeconds = (nodes) => {
   return nodes.reduce((sum, { program }) => sum + Processes.processorSeconds(program), ended)
 }
 
+/** An older release that is compared lacks the flag. */
+const flagsOf = (script) =>
+  execFileSync(process.execPath, [script, "import", "--help"], { encoding: "utf8" })
+    .match(/--ignore-cluster-mode/) ?? []
+
 const importing = async () => {
   const folder = Processes.temporaryFolder()
   const { port, stop } = await startRedis(folder)
@@ -139,7 +145,7 @@ const importing = async () => {
   for (const script of SCRIPTS) {
     const system = await ofRaftcache(script)
     const before = processorSeconds(system.nodes)
-    await system.run("import", "--from", join(folder, "dump.rdb"))
+    await system.run("import", "--from", join(folder, "dump.rdb"), ...flagsOf(script))
     cells.push((processorSeconds(system.nodes) - before).toFixed(1))
     assert.equal(await sendTo(system.port, "DBSIZE"), await sendTo(port, "DBSIZE"))
     await system.stop()

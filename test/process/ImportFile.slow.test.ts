@@ -109,7 +109,8 @@ describe("import from a file", () => {
 
   it("reads a pipe, and gzip unless it is cut off", async (context) => {
     const { file, node, source, target } = await saved(context, someOfEachType(10))
-    const line = `cat "$0" | "$1" "$2" import --from - --at 127.0.0.1:${node.redisPort}`
+    const line = `cat "$0" | "$1" "$2" import --from - --ignore-cluster-mode ` +
+      `--at 127.0.0.1:${node.redisPort}`
     const piping = (path: string) =>
       new Program(["-c", line, path, process.execPath, MAIN], { command: "sh" })
     const [packed, bytes] = [`${file}.gz`, gzipSync(readFileSync(file))]

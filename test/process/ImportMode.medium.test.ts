@@ -1,11 +1,11 @@
-/** `raftcache import` names `--cluster-mode` if programs could choose other key names after it. */
+/** `raftcache import` overwrites no keys and changes no cluster mode, unless it is asked to. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { Type } from "../../src/kv/rdb/Format.js"
 import { fileOf } from "../kv/rdb/Handmade.js"
 import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { importing, startRedis } from "./Importing.js"
+import { importingWith, startRedis } from "./Importing.js"
 import * as Tool from "./Tool.js"
 
 afterEach(cleanUp)
@@ -26,21 +26,37 @@ const SOURCES = {
 describe("an import", () => {
   it.for(
     [
-      ["file", "yes", /may not have been.* with --cluster-mode no. Redis Cluster clients then/],
-      ["standalone Redis", "yes", /is not one.* with --cluster-mode no. .* already stored data/],
-      ["cluster", "no", /do not answer as one.* without --cluster-mode no/],
+      ["standalone Redis", "yes", /with --cluster-mode no.* add --ignore-cluster-mode/],
+      ["cluster", "no", /without --cluster-mode no.* add --ignore-cluster-mode/],
       ["file", "no", undefined],
       ["standalone Redis", "no", undefined],
       ["cluster", "yes", undefined]
     ] as const
   )(
-    "from a %s into nodes with --cluster-mode %s says %s",
-    async ([kind, mode, advice], context) => {
+    "from a %s into nodes with --cluster-mode %s is refused with %s",
+    async ([kind, mode, refusal], context) => {
       Tool.need(context, "redis-server")
-      const program = importing(...await Promise.all([SOURCES[kind](), nodeWith(mode)]))
-      assert.strictEqual((await program.ended).code, 0, program.output)
-      if (advice === undefined) assert.notInclude(program.output, "--cluster-mode")
-      else assert.match(program.output, advice)
+      const program = importingWith(...await Promise.all([SOURCES[kind](), nodeWith(mode)]))
+      assert.strictEqual((await program.ended).code, refusal ? 1 : 0, program.output)
+      if (refusal !== undefined) assert.match(program.output, refusal)
     }
   )
+
+  it("names all flags that it needs, and copies nothing until it has them", async () => {
+    const [file, node] = await Promise.all([SOURCES.file(), nodeWith("yes")])
+    const target = await node.connect()
+    const run = async (...flags: ReadonlyArray<string>) => {
+      const program = importingWith(file, node, ...flags)
+      const { code } = await program.ended
+      return [code, program.output.match(/(?<=add )--[\w-]+/g), await target.send("GET", "k")]
+    }
+    await target.sendAll([["SELECT", "3"], ["SET", "other", "1"], ["SELECT", "0"]])
+    assert.deepStrictEqual(await run(), [1, ["--replace", "--ignore-cluster-mode"], null])
+    // An interrupted import leaves such a key.
+    await target.sendAll([["FLUSHALL"], ["SET", "raftcache:import:1", "0"]])
+    assert.deepStrictEqual(await run("--ignore-cluster-mode"), [0, null, "v"])
+    await target.send("SET", "k", "newer")
+    assert.deepStrictEqual(await run("--ignore-cluster-mode"), [1, ["--replace"], "newer"])
+    assert.deepStrictEqual(await run("--ignore-cluster-mode", "--replace"), [0, null, "v"])
+  })
 })

@@ -21,11 +21,16 @@ const RIGHTS = /Its user needs `(.*?)`, and for `--follow` `(.*?)`/
 export const range = <A>(length: number, make: (n: number) => A): ReadonlyArray<A> =>
   Array.from({ length }, (_, n) => make(n))
 
-export const importing = (
+/** An import with only these flags. */
+export const importingWith = (
   from: string,
   { redisPort }: Node,
   ...flags: ReadonlyArray<string>
 ): Program => new Program(["import", "--from", from, "--at", `127.0.0.1:${redisPort}`, ...flags])
+
+/** An import that accepts any target. */
+export const importing = (from: string, node: Node, ...flags: ReadonlyArray<string>): Program =>
+  importingWith(from, node, "--replace", "--ignore-cluster-mode", ...flags)
 
 export const startRedis = async (...flags: ReadonlyArray<string>) => {
   const [port, busPort] = await freePorts(2)

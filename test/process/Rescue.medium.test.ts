@@ -64,13 +64,27 @@ it("rescues the data of a cluster that loses one node, and then its quorum", asy
 
   // The first of these nodes is down, and the second has no quorum.
   await send(restored, "FLUSHALL")
-  await run(0, "import", "--from", `${folder}/dump.rdb`, ...at(n1, n3, restored))
+  await run(
+    0,
+    "import",
+    "--ignore-cluster-mode",
+    "--from",
+    `${folder}/dump.rdb`,
+    ...at(n1, n3, restored)
+  )
   expect(await dataAt(restored)).toEqual([...EARLY, null])
 
   await n3.end("SIGTERM")
   const recovered = await startFrom("n3", "recover", "--force", "--data", n3.folder, "--to")
   expect(await dataAt(recovered)).toEqual([...EARLY, "2"])
-  await run(0, "import", "--from", `redis://127.0.0.1:${recovered.redisPort}`, ...at(restored))
+  await run(
+    0,
+    "import",
+    "--replace",
+    "--from",
+    `redis://127.0.0.1:${recovered.redisPort}`,
+    ...at(restored)
+  )
   expect(await dataAt(restored)).toEqual([...EARLY, "2"])
 }, 240_000)
 

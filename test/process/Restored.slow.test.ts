@@ -93,7 +93,7 @@ it("the commands of an operator work, and print and take exact indexes", async (
   await operate("backup", backup)
   await operate("export", dump)
   await cache.delete("kept")
-  await operate("import", "--from", dump)
+  await operate("import", "--from", dump, "--replace", "--ignore-cluster-mode")
   const doctor = new Program(["doctor", "--compare", "--json", "--at", addressOf(n1)])
   await doctor.ended
   expect(JSON.parse(doctor.standardOutput).comparison).toMatchObject({ result: "agree" })

@@ -86,7 +86,7 @@ it("a Redis server with all types in 16 databases comes back the same", async (c
   await source.sendAll([...someOfEachType(1_000), ["FUNCTION", "LOAD", LIBRARY], ["SAVE"]])
 
   const [at, back] = [["--at", `127.0.0.1:${node.redisPort}`], temporaryFolder()]
-  await measure("import", "--from", Path.join(folder, "dump.rdb"), ...at)
+  await measure("import", "--from", Path.join(folder, "dump.rdb"), "--ignore-cluster-mode", ...at)
   await measure("export", Path.join(back, "dump.rdb"), ...at)
 
   const expected = await digestsOf(source)

@@ -3,6 +3,7 @@
  * commands. Each type is a generator that yields a read of the source and receives its reply.
  */
 import { Array as Arrays } from "effect"
+import { PRODUCERS } from "../../kv/rdb/StreamReader.js"
 import type { History } from "../../kv/types/stream/Stream.js"
 import type { Command } from "../../live/RedisClient.js"
 import type { Value } from "../../wire/RespValue.js"
@@ -18,6 +19,7 @@ export interface Copy {
   readonly writes: Array<Command>
   /** For the last piece (Piece.ts). */
   remark?: string | undefined
+  omitted?: string | undefined
 }
 
 /**
@@ -124,6 +126,7 @@ function* stream(copy: Copy): Reader {
   const { commands, remark } = StreamEnd.of(key, { count, lastId }, history, length)
   writes.push(...commands)
   copy.remark = remark
+  if (Number(info["pids-tracked"]) > 0) copy.omitted = PRODUCERS
   if (info["groups"] === 0) return true
   for (const each of (yield () => ["XINFO", "GROUPS", key]) as ReadonlyArray<Value>) {
     yield* group(copy, fieldsOf(each))

@@ -2,8 +2,8 @@
 import { Effect, Number as Numbers } from "effect"
 import { CommandError } from "../CommandError.js"
 import * as ProgressBar from "../ProgressBar.js"
+import * as ProbeKeys from "./ProbeKeys.js"
 import * as Server from "./Server.js"
-import * as SourceInfo from "./SourceInfo.js"
 
 export interface ImportReport {
   readonly say: (line: string) => void
@@ -43,7 +43,6 @@ export const open = (
     if (foreign >= 0) {
       return yield* new CommandError({ message: isRing ? notANodeAt(foreign) : NOT_A_NODE })
     }
-    const ownKeys = yield* total(SourceInfo.countKeys)
     const evictions = yield* total(Server.evictionsOf)
     const noun = isRing ? "ring" : "cluster"
     const doubts = new Set<string>()
@@ -55,7 +54,7 @@ export const open = (
     }
     const close = (source: string) =>
       Effect.gen(function*() {
-        const size = yield* total(SourceInfo.countKeys)
+        const size = yield* total(ProbeKeys.countOthers)
         const evicted = (yield* total(Server.evictionsOf)) - evictions
         if (evicted > 0) {
           doubts.add(`the ${noun} has evicted ${evicted} keys. Raise its --max-memory`)
@@ -63,8 +62,5 @@ export const open = (
         print(process.stdout, `Imported ${source}. The ${noun} has ${size} keys.`)
         if (doubts.size > 0) return yield* new CommandError({ message: [...doubts].join("; ") })
       })
-    if (ownKeys !== 0) {
-      say(`The ${noun} has ${ownKeys} keys. Keys that the source does not have are kept.`)
-    }
     return { say, warn, omit, doubts, close }
   })

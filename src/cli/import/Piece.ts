@@ -31,6 +31,8 @@ export type Piece =
     readonly commands: ReadonlyArray<Command>
     /** How the copy differs from the source, although it has all data. */
     readonly remark?: string | undefined
+    /** What the copy lacks. */
+    readonly omitted?: string | undefined
   }
   | { readonly _tag: "Missing"; readonly key: string }
   /** The cluster cannot store the key. */

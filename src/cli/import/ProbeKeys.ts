@@ -3,7 +3,11 @@ import { Effect } from "effect"
 import { randomUUID } from "node:crypto"
 import { CommandError } from "../CommandError.js"
 import { NO_KEY } from "./Piece.js"
+import { PAGE_KEYS, scan } from "./Server.js"
 import type { Server } from "./Server.js"
+import * as SourceInfo from "./SourceInfo.js"
+
+const PREFIX = "raftcache:import:"
 
 /** An import that fails or is interrupted leaves its marks to expire. */
 const MARK_SECONDS = 60
@@ -22,7 +26,7 @@ export const during = <A>(
   look: (mark: string) => Effect.Effect<A, CommandError>
 ): Effect.Effect<A, CommandError> =>
   Effect.gen(function*() {
-    const mark = `raftcache:import:${randomUUID()}`
+    const mark = PREFIX + randomUUID()
     for (const [at, { ask }] of clusters.entries()) {
       yield* ask("SET", mark, `${at}`, "EX", `${MARK_SECONDS}`)
     }
@@ -37,3 +41,15 @@ export const isAmong = (
   source: Server,
   clusters: ReadonlyArray<Server>
 ): Effect.Effect<boolean, CommandError> => during(clusters, (mark) => has(source, mark))
+
+/** The keys of all databases, without the marks that other imports have left. */
+export const countOthers = (cluster: Server): Effect.Effect<number, CommandError> =>
+  Effect.gen(function*() {
+    const all = yield* SourceInfo.countKeys(cluster)
+    // Among so many keys, a few marks decide nothing, and are not worth a scan.
+    if (all === 0 || all > PAGE_KEYS) return all
+    const names = new Set<unknown>()
+    yield* scan(cluster, (page) => Effect.sync(() => page.forEach((name) => names.add(name))))
+    const { length } = [...names].filter((name) => !String(name).startsWith(PREFIX))
+    return length + (yield* SourceInfo.countBeyondFirst(cluster))
+  })

@@ -228,6 +228,8 @@ function* readGroup(input: Input, type: number): Reading<void, Part> {
   yield { _tag: "Omitted", what: `${unowned.left} unowned pending entries` }
 }
 
+export const PRODUCERS = "the state of idempotent producers"
+
 /** Skips what XADD IDMP remembers: two settings, the messages of each producer, two counters. */
 function* skipProducers(input: Input): Reading<void, Part> {
   let hasProducers = false
@@ -241,7 +243,7 @@ function* skipProducers(input: Input): Reading<void, Part> {
     })
   })
   yield* readId(input)
-  if (hasProducers) yield { _tag: "Omitted", what: "the state of idempotent producers" }
+  if (hasProducers) yield { _tag: "Omitted", what: PRODUCERS }
 }
 
 export function* readStream(input: Input, type: number): Reading<void, Part> {
