@@ -2,6 +2,9 @@
 import { spawnSync } from "node:child_process"
 import { join } from "node:path"
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest"
+import * as Command from "../../src/contract/Command.js"
+import { indexesOf } from "../../src/contract/KeyPositions.js"
+import * as Signatures from "../../src/contract/Signatures.js"
 import * as Search from "../../src/sim/oracles/LinearizabilitySearch.js"
 import { instant } from "../chaos/Clients.js"
 import { drawFrom } from "../chaos/Draw.js"
@@ -101,6 +104,27 @@ describe("the proxy", () => {
     for (const line of lines) expect(await client.send(...line.split(" "))).toBeInstanceOf(Refusal)
   })
 
+  it("refuses the commands on several keys, except those that the manual names", async () => {
+    const client = await connect()
+    const passed = []
+    for (const command of Signatures.all) {
+      // Numbers serve as keys, and as the count of keys.
+      const words = [
+        command.name,
+        ...range(Math.max(command.arity - 1, -command.arity + 3), () => "2")
+      ]
+      if (command.name.includes("|") || indexesOf(command, Command.words(...words)).length < 2) {
+        continue
+      }
+      const reply = await client.send(...words)
+      if (!/Fault Injected|unknown command|unsupported/.test(reply?.message)) {
+        passed.push(command.name)
+      }
+    }
+    expect(passed.toSorted())
+      .toEqual(["del", "eval", "evalsha", "exists", "mget", "mset", "pfcount", "touch", "unlink"])
+  })
+
   it("gives no key to a cluster that has got the addresses of another", async () => {
     const { client, envoy } = await ring.startProxy(ring.clusters.toReversed())
     for (const { message } of await setAll(client, "1")) expect(message).toMatch(/^NOAUTH/)
@@ -151,7 +175,11 @@ describe("an import through the proxy", () => {
     await source.sendAll([["COPY", "set", "set", "DB", "3"], ["FUNCTION", "LOAD", LIBRARY], [
       "SAVE"
     ]])
-    const program = importing(kind === "file" ? join(folder, "dump.rdb") : url, ring.clusters)
+    const program = importing(
+      kind === "file" ? join(folder, "dump.rdb") : url,
+      ring.clusters,
+      "--ignore-cluster-mode"
+    )
     expect((await program.ended).code).toBe(1)
     expect(omissionsOf(program).join("\n")).toMatch(/^the library .*"mine".*\ndatabase 3, .*$/)
     await expectSame(source)
@@ -166,6 +194,14 @@ describe("an import through the proxy", () => {
     expect((await program.ended).code).toBe(1)
     expect(program.output).toMatch(message)
     expect(await keysOfEach()).toEqual([[], []])
+  })
+
+  it("refuses a ring that has keys at any cluster, or another cluster mode", async () => {
+    await (await connect(ring.clusters[1])).send("SET", "k", "newer")
+    expect(await (await connect()).send("CLUSTER", "INFO")).toContain("cluster_state:")
+    const program = importing((await startRedis()).url, ring.clusters)
+    expect((await program.ended).code).toBe(1)
+    expect(program.output).toMatch(/has 1 keys.* --replace.* --ignore-cluster-mode/s)
   })
 
   it("names the address in the list that is not a node", async () => {
@@ -192,7 +228,7 @@ describe("failures behind the proxy", () => {
     const [client, { source, url }] = [await connect(), await startRedis()]
     await setAll(client, "old")
     const before = await keysOfEach()
-    const program = importing(url, ring.clusters, "--follow")
+    const program = importing(url, ring.clusters, "--follow", "--replace", "--ignore-cluster-mode")
     await program.said(/Following/)
     await Promise.all(ring.clusters[0].nodes.map((node) => node.end("SIGKILL")))
     await setAll(source, "imported")
