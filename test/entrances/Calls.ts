@@ -159,14 +159,14 @@ const commands: Cases = [
   command("SCAN 0 MATCH big COUNT 1000", ["0", []]),
   command("RPUSH jobs a b", 2),
   command("BLPOP jobs 0", ["jobs", "a"]),
-  command("BLPOP absent 0", null),
+  command("LPOP absent", null),
   command("ZADD scores 0.5 ann 2 bob", 2),
   command("ZRANGE scores 0 -1 WITHSCORES", ["ann", "0.5", "bob", "2"]),
   command("SADD tags x", 1),
   command("SMEMBERS tags", ["x"]),
   command("XADD events 1-1 n 1", "1-1"),
   command("XREAD BLOCK 0 STREAMS events 0", [["events", [["1-1", ["n", "1"]]]]]),
-  command("XREAD BLOCK 0 STREAMS events $", null),
+  command("XREAD STREAMS events $", null),
   [["command", ["EVAL", "return {redis.call('llen', KEYS[1]), {ARGV[1]}}", 1, "jobs", "é"]], [1, [
     "é"
   ]]],
