@@ -144,7 +144,7 @@ describe("import from a file", () => {
     assert.strictEqual(await target.send("DBSIZE"), 0)
     const alone = Path.join(temporaryFolder(), "copy")
     writeFileSync(alone, readFileSync(base))
-    await endsWith(alone, 0, /^The nodes answer as.*\nwarning: .* the base of an AOF/)
+    await endsWith(alone, 0, /^warning: .* the base of an AOF/)
     // As long as the mark that redis-cli leaves.
     appendFileSync(alone, `*2\r\n$3\r\nDEL\r\n$20\r\n${"k".repeat(20)}\r\n`)
     await endsWith(alone, 1, /not imported: 40 bytes after the end/)
