@@ -142,7 +142,7 @@ describe("a test", () => {
       ClusterTest.run(
         { seeds: 5 },
         Effect.gen(function*() {
-          yield* ClusterTest[fault]("n3")
+          yield* fault === "crash" ? ClusterTest.crash("n3") : ClusterTest.partition("n3")
           yield* ClusterTest.on(yield* ClusterTest.leader, Lease.hold("job", () => Effect.void))
         })
       )
