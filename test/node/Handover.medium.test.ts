@@ -180,6 +180,7 @@ describe.concurrent("transfer requests", () => {
     const { core, events, transfers } = make()
     transfers.requested("n3", { _tag: "TransferRequest", id: 7, to: undefined }, core)
     transfers.requested("n3", { _tag: "TransferRequest", id: 7, to: undefined }, core)
+    transfers.turn(following, core)
     assert.deepStrictEqual(events, ["core 100"])
     assert.isTrue(transfers.decided(100, { _tag: "NotLeader", leader: "n2" }, 0, core))
     assert.deepStrictEqual(events, ["core 100", "n3 TransferResponse 7"])
