@@ -102,7 +102,8 @@ const mistakes: Cases = [
   // These calls are odd, but do what they say.
   [["set", "b", "2", { ttl: 1_000, other: undefined }], REVISION],
   [["set", "b", "2", false], REVISION],
-  [["delete", "b", { ttl: 1_000 }], true]
+  [["delete", "b", { ttl: 1_000 }], { code: "Invalid" }],
+  [["delete", "b"], true]
 ]
 
 const LONG_KEYS = Array.from({ length: 100 }, (_, at) => `long:${at}`.padEnd(64 * 1024))

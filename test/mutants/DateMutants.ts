@@ -51,8 +51,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A blocking command of layerRedis times out when the date is set forward",
     source: "analysis",
     file: "cache/commands/Blocking.ts",
-    find: "} while (yield* AsyncContext.keep(next))",
-    replace: "} while (-Date.now() + Date.now() < 60_000 && (yield* AsyncContext.keep(next)))",
+    find: "if (!hasTime) return null",
+    replace: "if (!hasTime || -Date.now() + Date.now() > 60_000) return null",
     test: {
       file: "effect4/Persistence.medium.test.ts",
       name: "a blocking command keeps its timeout while the date jumps by 1 h"

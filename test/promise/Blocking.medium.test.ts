@@ -1,6 +1,7 @@
 /** `command` gives the replies of Redis: blocking commands wait, and PUBLISH counts. */
 import { Effect, Fiber } from "effect"
 import { afterEach, describe, expect, it, onTestFinished } from "vitest"
+import * as Direct from "../../src/api/Direct.js"
 import { RaftCache } from "../../src/index.js"
 import { connect, open, openMemory } from "../../src/promise/index.js"
 import type { OpenCache, ReadOptions } from "../../src/promise/index.js"
@@ -57,6 +58,46 @@ describe.each([
     "XREADGROUP GROUP BLOCK 0 STREAMS x >"
   ])("%s returns null", async (line) => {
     expect(await (await start()).send(line)).toBe(null)
+  })
+
+  it("finds an item that has come since the last poll, when its own timeout ends", async () => {
+    const { cache, send } = await start()
+    let expire = () => {}
+    const timer = (_: number, work: () => void) => (expire = work, () => {})
+    const waiting = cache.command(["BLPOP", "k", 5], { [Direct.timer]: timer } as ReadOptions)
+    await send("RPUSH k a")
+    expire()
+    expect(await waiting).toEqual(["k", "a"])
+  })
+
+  it("serves many calls for one key in order, with one write for each item", async () => {
+    const { cache, send } = await start()
+    const items = Array.from({ length: 200 }, (_, at) => `${at}`)
+    const waiting = items.map(() => send("BLPOP k 0"))
+    const before = await cache.set("mark", "1")
+    await send(`RPUSH k ${items.join(" ")}`)
+    expect(await Promise.all(waiting)).toEqual(items.map((item) => ["k", item]))
+    // Each write may follow an entry for the time.
+    expect(await cache.set("mark", "2") - before).toBeLessThanOrEqual(2 * (items.length + 2))
+  })
+
+  it("XREAD sees the entries that its client adds right behind it", async () => {
+    const { send } = await start()
+    const waiting = send("XREAD BLOCK 0 STREAMS x y $ $")
+    await send("XADD y 1-0 f a")
+    expect(await waiting).toEqual([["y", [["1-0", ["f", "a"]]]]])
+  })
+
+  it.each([
+    ["XGROUP SETID x BLOCK 0", /"1-0"/],
+    ["XGROUP DESTROY x BLOCK", /NOGROUP/],
+    ["DEL x", /NOGROUP/]
+  ])("XREADGROUP notices %s", async (write, outcome) => {
+    const { send } = await start()
+    const waiting = send("XREADGROUP GROUP BLOCK c BLOCK 0 STREAMS x >")
+    const shown = waiting.then(JSON.stringify, ({ message }) => message)
+    await send(write)
+    expect(await shown).toMatch(outcome)
   })
 
   it("a signal, a timeout and close end the wait, which then takes nothing", async () => {
@@ -125,6 +166,16 @@ it.each([
     yield* Fiber.interrupt(fiber)
     expect(yield* contents).toEqual(before)
   }).pipe(Effect.provide(RaftCache.layerMemory), Effect.runPromise))
+
+it("with Effect 3, command refuses the options that it would not carry out", async () => {
+  const popping = RaftCache.command(["BLPOP", "k", 0], { timeout: 200 } as never)
+  const error = await popping.pipe(
+    Effect.flip,
+    Effect.provide(RaftCache.layerMemory),
+    Effect.runPromise
+  )
+  expect(error.message).toMatch("use withRequestOptions")
+})
 
 it("PUBLISH of a node in memory counts its subscribers", async () => {
   await using cache = await openMemory()

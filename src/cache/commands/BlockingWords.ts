@@ -9,6 +9,10 @@ export interface Blocking {
   readonly keys: Words
   /** For streams: the index of the first id. */
   readonly idsAt?: number
+  /** For XREADGROUP. */
+  readonly group?: Uint8Array | undefined
+  /** Equal for commands that compete for the same items. XREAD takes none, and has no line. */
+  readonly line: string | undefined
   /** The command that puts its items back. Without one, they are still in the cluster. */
   readonly undo?: "LPUSH" | "RPUSH" | "ZADD" | undefined
 }
@@ -19,18 +23,23 @@ const ARGUMENTS: Readonly<Record<string, number>> = { GROUP: 2, COUNT: 1, BLOCK:
 const textAt = (words: Words, at: number): string =>
   words[at] === undefined ? "" : keyAt(words, at).toUpperCase()
 
+const lineOf = (names: Words): string => JSON.stringify(names.map((_, at) => keyAt(names, at)))
+
 /** A key or a group may have the name `BLOCK`, too. */
 const ofStreams = (words: Words): Blocking | undefined => {
   let [at, timeoutMillis] = [1, NaN]
+  let group: Uint8Array | undefined
   while (at < words.length) {
     const option = textAt(words, at++)
     if (option === "STREAMS") break
     if (option === "BLOCK") timeoutMillis = Number(textAt(words, at))
+    if (option === "GROUP") group = words[at]
     at += ARGUMENTS[option] ?? 0
   }
   const idsAt = (words.length + at) / 2
   if (Number.isNaN(timeoutMillis) || !Number.isInteger(idsAt)) return undefined
-  return { timeoutMillis, keys: words.slice(at, idsAt), idsAt }
+  const keys = words.slice(at, idsAt)
+  return { timeoutMillis, keys, idsAt, group, line: group && `group ${lineOf([group, ...keys])}` }
 }
 
 /** Undefined if the command does not block. `name` is in capitals. */
@@ -38,6 +47,7 @@ export const parse = (name: string, words: Words): Blocking | undefined => {
   const pop = (keys: Words, secondsAt: number, undo?: Blocking["undo"]): Blocking => ({
     timeoutMillis: Number(textAt(words, secondsAt)) * 1000,
     keys,
+    line: lineOf(keys),
     undo
   })
   switch (name) {
