@@ -229,7 +229,8 @@ export const importing = {
   follow: { ...Flag.toggle, help: "go on copying the keys that change, until Ctrl-C" },
   replace: {
     ...Flag.toggle,
-    help: "import although the target has keys, and overwrite those with the same names"
+    help:
+      "import although the target has keys or functions, and overwrite those with the same names"
   },
   ignoreClusterMode: {
     ...Flag.toggle,

@@ -165,10 +165,21 @@ describe("a variable as people save it", () => {
   })
 
   it.each([
+    ["RAFTCACHE_REQUIRE_PASSWORD", "RAFTCACHE_REQUIREPASS?"],
+    ["RAFTCACHE_PASWORD", "RAFTCACHE_PASSWORD, or RAFTCACHE_REQUIREPASS for a node's own"],
+    ["RAFTCACHE_ACL_FILE", "RAFTCACHE_USERS?"],
+    ["RAFTCACHE_CERT_FILE", "RAFTCACHE_TLS_CERT?"]
+  ])(
+    "that asks for a protection is led to the one that gives it: %s",
+    (variable, meant) => assert.include(String(mistakeIn(variable, "x")), `Did you mean ${meant}`)
+  )
+
+  it.each([
     ["RAFTCACHE_FROM_TLS_CA", "ca.crt"],
     ["RAFTCACHE_VERSION", "1.0.0"],
     ["RAFTCACHE_URL", "redis://a"],
     ["RAFTCACHE_UID", "1000"],
+    ["RAFTCACHE_NAME", "/web/raftcache"],
     ["RAFTCACHE_SERVICE_PORT_REDIS", "6379"],
     ["RAFTCACHE_PEERS_SERVICE_HOST", "10.0.0.1"],
     ["RAFTCACHE_PORT_6379_TCP_ADDR", "10.0.0.1"],

@@ -58,5 +58,8 @@ describe("an import", () => {
     await target.send("SET", "k", "newer")
     assert.deepStrictEqual(await run("--ignore-cluster-mode"), [1, ["--replace"], "newer"])
     assert.deepStrictEqual(await run("--ignore-cluster-mode", "--replace"), [0, null, "v"])
+    const library = "#!lua name=newer\nredis.register_function('f', function() return 1 end)"
+    await target.sendAll([["FLUSHALL"], ["FUNCTION", "LOAD", library]])
+    assert.deepStrictEqual(await run("--ignore-cluster-mode"), [1, ["--replace"], null])
   })
 })

@@ -25,9 +25,16 @@ const FROM_CLUSTER = "The source is a Redis Cluster, but the nodes do not answer
 const NO_INFO = "The nodes refuse INFO, which tells whether they have keys and whether they " +
   "answer as a Redis Cluster. Allow it to the user, or add --replace and --ignore-cluster-mode."
 
-const hasKeys = (count: number): string =>
-  `The target has ${count} keys, and the import would overwrite those with the same names. ` +
-  "Check --at, and empty the target with FLUSHALL, or add --replace."
+const has = (count: number, what: string, flush: string): string | false =>
+  count > 0 &&
+  `The target has ${count} ${what}, and the import would overwrite those with the same names. ` +
+    `Check --at, and empty the target with ${flush}, or add --replace.`
+
+const countLibraries = (server: Server): Effect.Effect<number, CommandError> =>
+  Effect.map(
+    SourceInfo.read(server, "memory"),
+    (info) => Number(info.get("number_of_libraries") ?? 0)
+  )
 
 /** Undefined if the server does not tell. */
 export const answersAsCluster = (
@@ -46,11 +53,11 @@ export const check = (
 ): Effect.Effect<void, CommandError> =>
   Effect.gen(function*() {
     const modes = yield* Effect.forEach(clusters, answersAsCluster)
-    const keys = replace
-      ? 0
-      : Numbers.sumAll(yield* Effect.forEach(clusters, ProbeKeys.countOthers))
+    const total = (count: typeof countLibraries): Effect.Effect<number, CommandError> =>
+      Effect.map(Effect.forEach(replace ? [] : clusters, count), Numbers.sumAll)
     const problems = [
-      keys > 0 && hasKeys(keys),
+      has(yield* total(ProbeKeys.countOthers), "keys", "FLUSHALL"),
+      has(yield* total(countLibraries), "libraries of functions", "FUNCTION FLUSH"),
       !ignoreClusterMode && modes.includes(!isSourceCluster) &&
       (isSourceCluster ? FROM_CLUSTER : TO_CLUSTER),
       !(replace && ignoreClusterMode) && modes.includes(undefined) && NO_INFO
