@@ -103,3 +103,9 @@ export const toNew = (member: Member): NewMember => ({
   id: member.id,
   address: formatAddress(member)
 })
+
+/** Why nodes with empty logs elect no leader (raft/election/Election.ts), and what to do. */
+export const NEEDS_FOUNDERS =
+  "A new cluster needs all its members for its first election, so start them all. If the cluster " +
+  "is not new, data folders are missing: see docs/operations.md#a-lost-data-folder. If it has " +
+  "never served a request and a member or its folder is lost, start all nodes with empty folders"

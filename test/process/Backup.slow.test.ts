@@ -214,8 +214,10 @@ describe("restore", () => {
 
   it("with --check only verifies", async () => {
     const folder = temporaryFolder()
-    const { code, output } = await raftcache("restore", FIXTURE, "--check", ...into(folder))
-    assert.deepStrictEqual([code, FileSystem.readdirSync(folder)], [0, []], output)
+    const { code, output } = await raftcache("restore", FIXTURE, "--check")
+    assert.strictEqual(code, 0, output)
+    const refused = await raftcache("restore", FIXTURE, "--check", ...into(folder))
+    assert.deepStrictEqual([refused.code, FileSystem.readdirSync(folder)], [2, []])
     const file = Path.join(folder, "file")
     FileSystem.writeFileSync(file, flipped(-1))
     assert.strictEqual((await raftcache("restore", file, "--check")).code, 1)

@@ -68,9 +68,8 @@ describe("raftcache doctor", () => {
     const at = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`).join()
     const waiting = new Program(["doctor", "--at", at, "--wait", "10m", "--json"])
     await Promise.all([n1.start(), n2.start()])
-    await cluster.agreed([n1, n2])
     const late = await doctor(n1.redisPort, ["--wait", "1s"])
-    assert.match(late.first, /n3 is down/)
+    assert.match(late.first, /n3 cannot be reached. A new cluster needs all its members/)
     assert.deepStrictEqual([late.code, waiting.hasEnded], [1, false])
 
     await cluster.complete()
@@ -100,12 +99,14 @@ describe("raftcache doctor", () => {
     }
     await cluster.stop("SIGKILL")
     for (const { folder } of [n1, n2]) rmSync(folder, { recursive: true })
-    await cluster.complete()
-    await cluster.agreed([n1, n2])
+    await Promise.all(cluster.nodes.map((node) => node.start()))
     const at = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`).join()
     const program = new Program(["doctor", "--at", at])
     assert.strictEqual((await program.ended).code, 1)
-    assert.match(program.standardOutput, /^n[12] is the leader, but n3 runs .* only copy/)
+    assert.match(
+      program.standardOutput,
+      /^no leader: n1 and n2 have empty data folders, and only n3/
+    )
     assert.notMatch(program.standardOutput, /\bdown\b/)
   })
 

@@ -90,10 +90,10 @@ describe("nodes with a secret", () => {
     await Promise.all([n1.start(), n3.start()])
     const toN1 = new RegExp(`no connection to n1 .*${ofN3}`)
     await Promise.all([n3.program.said(toN1), n1.program.said(new RegExp(ofN1))])
-    // n3 dials n1 again and again while the others elect a leader.
+    // n3 dials n1 again and again while the others meet.
     await n2.start()
     const [client, stranger] = [await n1.connect(), await n3.connect()]
-    assert.strictEqual(await client.send("SET", "key", "value"), "OK")
+    await n2.program.said(/no connection to n3\. .*A new cluster needs all its members/)
     assert.strictEqual((await raftInfo(stranger))["leader_id"], "")
     assert.strictEqual(occurrences(n1.program.output, ofN1), 1)
     assert.lengthOf(n3.program.output.split("\n").filter((line) => toN1.test(line)), 1)
@@ -169,7 +169,7 @@ describe("the command refuses in one line, which does not show the secret,", () 
     ["a long file", () => withSecret(SECRET.repeat(1_000)), "more than 1024 characters"],
     ["a huge file", () => withSecret(SECRET.repeat(100_000)), "at most 1048576 bytes"],
     ["the secret in place of the file", () => [flag, SECRET], "cannot be read (ENOENT)"],
-    ["an empty name", () => [flag, ""], "cannot be read (ENOENT)"],
+    ["an empty name", () => [flag, ""], "the value is empty"],
     ["a mode without a secret", () => ["--cluster-tls", "require"], "there is no secret"]
   ])("%s", async (_, flags, why) => {
     const { nodes: [node] } = await nodesOf(flags())

@@ -51,6 +51,11 @@ describe("the reason for no leader", () => {
       leaderless("n2", ["n3"], { current_index: "0" }),
       silent("n3")
     ]],
+    ["n1 and n2 have empty data folders, and only n3 may have the data", [
+      leaderless("n1", ["n3"], { current_index: "0" }),
+      leaderless("n2", ["n3"], { current_index: "0" }),
+      leaderless("n3", ["n1", "n2"], { current_index: "9" })
+    ]],
     ["n1 and n2 run, but none is connected to a quorum", [
       leaderless("n1", ["n2", "n3"]),
       leaderless("n2", ["n1", "n3"]),

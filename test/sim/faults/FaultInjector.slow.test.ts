@@ -460,14 +460,14 @@ describe("a jump of the wall clock", () => {
     assert.strictEqual(faults(jumped).length, 2)
   })
 
-  it("back on the leader causes fewer clock entries, but does not change replies", () => {
+  it("back on the leader does not change replies, and each write still follows a time", () => {
     const [calm, jumped] = [runWith([]), during({ _tag: "Jump", node: LEADER, millis: -60_000 })]
     const answered = ({ trace }: Report) =>
       Scenarios.events(trace, "Answered").map(({ operation, text }) => [operation, text])
     const lastIndex = ({ trace }: Report) =>
       Math.max(...Scenarios.events(trace, "State").map(({ state }) => state.last))
     assert.deepStrictEqual(answered(jumped), answered(calm))
-    assert.isBelow(lastIndex(jumped), lastIndex(calm))
+    assert.strictEqual(lastIndex(jumped), lastIndex(calm))
   })
 })
 

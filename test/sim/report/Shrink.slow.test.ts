@@ -117,8 +117,8 @@ const lossy = (seed: number): Scenario => {
   })
 }
 
-/** Seed 3 would need too many runs to shrink. */
-const FIRST_SEED = 4
+/** Some seeds would need too many runs to shrink. */
+const FIRST_SEED = 6
 
 /** The first run that fails, but not with default choices. */
 const failingByChance = async (application: Application): Promise<Report> => {
