@@ -3,8 +3,7 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { once } from "node:events"
 import * as Net from "node:net"
 import { CONNECTIONS_LIMIT } from "../../src/cli/http/HttpPort.js"
-import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
 import { answers, ANY_PORT, get, urlOf } from "./Http.js"
 
 afterEach(cleanUp)
@@ -17,7 +16,8 @@ const connect = async (node: Node): Promise<Net.Socket> => {
 
 describe("a node with --http", () => {
   it("is alive without a majority, and ready only with one", async () => {
-    const [first, second] = (await Cluster.make({ flags: ANY_PORT })).nodes as [Node, Node]
+    const cluster = await Cluster.make({ flags: ANY_PORT, size: 2 })
+    const [first, second] = cluster.nodes as [Node, Node]
     await first.start()
     assert.deepStrictEqual(await get(first, "/livez"), [200, "ok\n"])
     assert.deepStrictEqual(await get(first, "/readyz"), [503, "there is no leader\n"])
@@ -56,6 +56,8 @@ describe("a node with --http", () => {
       const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(resolver)}`
       const flags = [
         ...ANY_PORT,
+        "--protected-mode",
+        "no",
         "--peers",
         peers,
         "--election-timeout",
@@ -66,13 +68,11 @@ describe("a node with --http", () => {
       })
     })
     const [leader, old, fresh] = nodes as [Node, Node, Node]
-    await Promise.all([leader.start(), old.start()])
+    // Only n0 reaches all members, so it wins the first election.
+    await Promise.all(nodes.map((node) => node.start()))
+    await leader.raised()
+    await fresh.end("SIGKILL")
     await answers(old, "/readyz", "ok\n")
-    // Either node can win the first election.
-    await eventually(async () => {
-      await leader.ask((client) => client.send("RAFT", "TRANSFER", "n0"))
-      return (await leader.ask(raftInfo))?.["leader_id"] === "n0" || undefined
-    })
     await fresh.start()
     await answers(fresh, "/readyz", "waits for a connection to n1, which the leader reaches")
     assert.deepStrictEqual(await get(old, "/readyz"), [200, "ok\n"])
