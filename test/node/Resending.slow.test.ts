@@ -15,6 +15,7 @@ describe("resent writes", () => {
     const { ackedWrites, marks, trace, violation } = Simulation.run(
       Scenarios.scenario({
         electionTimeoutMillis: 5_000,
+        requestTimeoutMillis: 3_000,
         ...Scenarios.disk({ sync: { leastMicros: 1_000 * SYNC_MILLIS, meanMicros: 0 } }),
         operations: Array.from(
           { length: WRITES },
