@@ -31,12 +31,15 @@ describe("the pods of the StatefulSet", () => {
     }
     expect(await site.pod(3).passes()).toBe(true)
     await site.expectReady()
-    // The first address of --join stays without an answer.
-    await site.crash(0)
+    await site.crash(3)
     await site.run(
       "kubectl apply -f deploy/kubernetes-first-start.yaml",
-      "kubectl delete pod raftcache-1 raftcache-2"
+      "kubectl delete pod raftcache-0 raftcache-1 raftcache-2"
     )
+    await site.expectReady(0, 1, 2)
+    // The first address of --join stays without an answer.
+    await site.crash(0)
+    site.pod(3).isHeld = false
     await site.expectReady(1, 2, 3)
   })
 

@@ -92,7 +92,7 @@ describe("a recovery", () => {
     await site.expectRefusal(`${RECOVER}:mistyped`, /does not contain the data/)
     await site.expectRefusal(`${RECOVER}:/data/node`, /only the name of the folder/)
     await site.expectRefusal(`${RECOVER} --before`, /Usage/)
-    expect(await site.run(INSPECT)).toMatch(/^raftcache-1: .* entries up to \d+ \(term \d+\)$/m)
+    expect(await site.run(INSPECT)).toMatch(/^raftcache-1: .*"last_index":\d+/m)
     await site.expectRefusal(RECOVER.replace("-1", "-0"), /does not contain the data/)
     await site.run(RECOVER)
     await site.expectEverywhere("hello")

@@ -189,7 +189,9 @@ export class Site {
 
   async expectEverywhere(greeting: string, ordinals = THREE): Promise<void> {
     await this.expectReady(...ordinals)
-    const members = await this.run(`kubectl exec raftcache-${ordinals[0]} -- raftcache members`)
+    const members = await this.run(
+      `kubectl exec raftcache-${ordinals[0]} -- sh -c 'unset RAFTCACHE_JSON; raftcache members'`
+    )
     expect(members.match(/raftcache-\d .* voter/g)).toHaveLength(ordinals.length)
     for (const ordinal of ordinals) {
       expect(await this.ask(ordinal, "GET", "greeting")).toBe(greeting)
