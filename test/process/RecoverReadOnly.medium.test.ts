@@ -73,11 +73,12 @@ describe.runIf(hasNamespaces)("raftcache recover", () => {
     await node!.end("SIGKILL")
     chmodFiles(folder, "lock-", 0o500)
     const commands = ["--id n1 --peers n1=127.0.0.1:1", "wal verify", `recover --to ${folder}.new`]
-    await Promise.all(commands.map(async (words) => {
+    // One after the other, or they would find each other's locks.
+    for (const words of commands) {
       const program = new Program([...words.split(" "), "--data", folder], { before: UNPRIVILEGED })
       await program.ended
-      assert.match(program.output, /has a lock of another user/)
-    }))
+      assert.match(program.output, /has a lock of another user/, program.output)
+    }
   })
 
   it("asks the node's address if it may neither write the folder nor test the lock", async () => {
