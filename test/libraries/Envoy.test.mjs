@@ -37,7 +37,7 @@ const setAll = (client, value) => client.sendAll(KEYS.map((key) => ["SET", key, 
 
 const importing = (from, clusters, ...flags) =>
   new Program(["import", "--from", from, "--at", ring.proxy.url, ...flags], {
-    environment: { RAFTCACHE_CLUSTERS: clusters.map(({ url }) => url).join() }
+    environment: clusters[0] ? { RAFTCACHE_CLUSTERS: clusters.map(({ url }) => url).join() } : {}
   })
 
 beforeAll(async () => {
