@@ -136,7 +136,7 @@ groups:
           runbook: docs/operations.md#a-full-disk
 
       # A cache that evicts keys stays at its limit, and refuses nothing. A node with few evictable
-      # keys is judged by its recent evictions, and so is a node before 0.9.0, which lacks that gauge.
+      # keys is judged by its recent evictions.
       - alert: RaftcacheOutOfMemory
         expr: >-
           raftcache_memory_used_bytes > 0.9 * (raftcache_memory_max_effective_bytes > 0)

@@ -339,13 +339,11 @@ require_on_source() {
   if still_runs "$@" || "${platform}_has_quorum" "$@"; then refuse "$reason"; fi
 }
 
-# Prints a line for each folder that matches $folders, on each volume. Log messages are skipped. An
-# image of 0.7.0 or earlier exits with 2 if $format is --json.
+# Prints a line for each folder that matches $folders, on each volume. Log messages are skipped.
 list_logs() {
   for node in $nodes; do
-    script="report() { raftcache recover --data \"\$folder\" --to $new \"\$@\" 2>&1; }
-    for folder in $folders; do
-      said=\$(report $format) || [ \$? != 2 ] || said=\$(report) || :
+    script="for folder in $folders; do
+      said=\$(raftcache recover --data \"\$folder\" --to $new $format 2>&1) || :
       printf '%s\\n' \"\$said\" | while read -r line; do
         case \$line in timestamp=* | '{'*'\"level\":'*) ;; *) echo $node: \"\$line\" && break ;; esac
       done

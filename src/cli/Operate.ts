@@ -34,7 +34,7 @@ export const listOf = (value: Value | undefined): ReadonlyArray<Fields> =>
 
 /**
  * A line about one member. Only the leader knows how many entries a member lacks. In the replies of
- * other nodes, `behind` is null. Older versions do not report `connected`.
+ * other nodes, `behind` is null.
  */
 const describeMember = ({ address, behind, connected, id, role }: Fields): string => {
   const down = connected === 0 ? ", DOWN (no connection)" : ""

@@ -158,12 +158,11 @@ const tags = {
 } as const satisfies Record<PeerMessage["_tag"], number>
 
 /**
- * Tag of a `VoteRequest` with `transfer`. The message has no field for `transfer`, so that other
- * vote requests are encoded as in older versions.
+ * Tag of a `VoteRequest` with `transfer`. The message has no field for it.
  */
 const VOTE_REQUEST_OF_TRANSFER = 23
 
-/** Precedes a message with `isWaived`, for the same reason. Since protocol 10. */
+/** Precedes a message with `isWaived`, which has no field for it either. */
 const WAIVER = 37
 
 const reasons = { NotLeader: 0, Overloaded: 1, Gap: 2 } as const satisfies Record<

@@ -45,10 +45,10 @@ it("every flag that a guide names exists", () => {
   assert.deepStrictEqual(named.filter(({ flag }) => !known.has(flag)), [])
 })
 
-it("only the guides to upgrades name feature levels and older versions", () => {
+it("only the guide to upgrades names feature levels and older versions", () => {
   const mention = /feature level|\blevel \d| (?:before|since|of|version) 0\.\d+\.\d/i
   const pages = guides.filter((page) => !isReference(page) && mention.test(unwrapped(page)))
-  assert.sameMembers(pages, ["docs/older-versions.md", "docs/upgrades.md"])
+  assert.sameMembers(pages, ["docs/upgrades.md"])
 })
 
 it("the index lists every page", () => {

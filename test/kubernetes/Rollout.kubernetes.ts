@@ -92,11 +92,11 @@ it("changes the password, but replaces no pod whose successor cannot start", asy
   await site.expectRefusal(SCRIPT, /run its action "start"/)
 })
 
-it("recovers and upgrades a cluster of 0.7.0, whose rescue.sh still works then", async (context) => {
+it("recovers and upgrades a cluster of 0.11.0, whose rescue.sh still works", async (context) => {
   const site = await Site.make()
-  const release = Path.join(ReleasedProgram.build(context, "c4e1350b"), "../..")
-  site.kubelet.images.set("raftcache:0.7.0", release)
-  site.edit(IMAGE, "raftcache:0.7.0")
+  const release = Path.join(ReleasedProgram.build(context, "726266f5"), "../..")
+  site.kubelet.images.set("raftcache:0.11.0", release)
+  site.edit(IMAGE, "raftcache:0.11.0")
   await site.install()
   const recoverWith = async (command: string) => {
     await site.loseData(0, 2)
@@ -106,7 +106,7 @@ it("recovers and upgrades a cluster of 0.7.0, whose rescue.sh still works then",
   }
   await recoverWith(RECOVER)
 
-  site.edit("raftcache:0.7.0", IMAGE)
+  site.edit("raftcache:0.11.0", IMAGE)
   const said = await site.run(`${rollOut} --namespace ${site.kubelet.namespace} --pause 1`)
   expect(said.match(/replaced|pausing/g)!.join(" ")).toBe(
     "replaced pausing replaced pausing replaced"

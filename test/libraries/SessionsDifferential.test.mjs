@@ -256,9 +256,9 @@ it.each([1, 6])(
   }
 )
 
-it("an instance of 0.5.0 shares a session with one of this version", async (context) => {
-  const main = ReleasedProgram.build(context, "96e9922a", "src/frameworks/Session.ts")
-  const released = await import(join(main, "../frameworks/Session.js"))
+it("an instance of 0.11.0 shares a session with one of this version", async (context) => {
+  const main = ReleasedProgram.build(context, "726266f5", "src/adapters/session/index.ts")
+  const released = await import(join(main, "../adapters/session/index.js"))
   const { cache } = await link()
   const stores = [new released.SessionStore(await cache()), new SessionStore(await cache())]
   for (const each of [stores, stores.toReversed()]) expect(await burst(each, 20)).toEqual([200, 20])

@@ -51,6 +51,16 @@ describe("a leader with congested links", () => {
     }))
 })
 
+it.scoped("a wait for the feature level is logged only if it lasts", () =>
+  Effect.gen(function*() {
+    const waiting = { awaitsLevel: true, busy: "the leader is old" }
+    assert.isEmpty(yield* logOf([waiting, waiting]))
+    assert.deepStrictEqual(yield* logOf(Array(20).fill(waiting)), [
+      "ERROR this node serves no requests, because the leader is old",
+      "INFO this node no longer waits for the feature level"
+    ])
+  }))
+
 describe("an operator is needed", () => {
   const levelsOf = (...given: Parameters<typeof logOf>) =>
     Effect.map(logOf(...given), (lines) => lines.map((line) => line.split(" ")[0]).join(" "))

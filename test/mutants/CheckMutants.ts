@@ -135,15 +135,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: ""
   },
   {
-    id: "RY02",
-    title: "A leader of 0.6.0 is expected to report its connections",
-    source: "analysis",
-    file: "node/checks/Checkups.ts",
-    find: " || !featureLevels.speaks(leader, CONNECTIONS_VERSION)",
-    replace: "",
-    test: { file: "node/checks/Checkups.test.ts", name: "nor waits for its report" }
-  },
-  {
     id: "RY03",
     title: "A node that has been ready waits for voters again",
     source: "analysis",

@@ -157,18 +157,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     )
   },
   {
-    id: "CG17",
-    title: "A follower waits for a long message from a leader of 0.6.0",
-    source: "analysis",
-    file: "live/tcp/TcpConnection.ts",
-    find: " && showsParts(version)",
-    replace: "",
-    test: {
-      file: "live/tcp/TcpConnection.test.ts",
-      name: "a connection ignores a part of a frame under protocol 11"
-    }
-  },
-  {
     id: "CG18",
     title: "The answer to each old heartbeat repeats the probe",
     source: "analysis",

@@ -46,9 +46,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The header of a new segment lacks the term and the vote",
     source: "redisraft 46a6ad0",
     file: "node/log/LogWriter.ts",
-    find: "const head = { ...this.#tail, formatVersion }",
+    find: "const head = { ...this.#tail, formatVersion: LogRecord.FORMAT_VERSION_MAX }",
     replace:
-      "const head = { ...this.#tail, formatVersion, hardState: { term: 0, vote: undefined } }"
+      "const head = { ...this.#tail, formatVersion: LogRecord.FORMAT_VERSION_MAX, hardState: { term: 0, vote: undefined } }"
   },
   {
     id: "D07",
@@ -239,12 +239,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The header of a new segment already contains the changes of its first write",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find:
-      `      const persisting = Effect.zipRight(this.#beginSegment(formatVersion), this.#append(writes))
+    find: `      const persisting = Effect.zipRight(this.#beginSegment(), this.#append(writes))
 `,
     replace: `      const { beginning, hardState, lastIndex } = this.#tail
       this.#tail = { ...this.#tail, ...advance(this.#tail, writes) }
-      const begun = Effect.tap(this.#beginSegment(formatVersion), () => {
+      const begun = Effect.tap(this.#beginSegment(), () => {
         this.#tail = { ...this.#tail, beginning, hardState, lastIndex }
       })
       const persisting = Effect.zipRight(begun, this.#append(writes))

@@ -159,18 +159,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "LD15",
-    title: "A fill that is sent alone is not guarded by its claim",
-    source: "analysis",
-    file: "access/loading/Batches.ts",
-    find: "Command.encode({ _tag: \"Guarded\", name: claimOf(key), token, command: set })",
-    replace: "set",
-    test: {
-      file: "access/loading/Pacing.test.ts",
-      name: "are guarded by their claims if they leave alone"
-    }
-  },
-  {
     id: "LD16",
     title: "A caller gets the result of a lookup that was sent before it came",
     source: "analysis",

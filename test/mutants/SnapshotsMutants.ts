@@ -127,9 +127,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The header of a new segment contains an outdated start of the log",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find: "const head = { ...this.#tail, formatVersion }",
+    find: "const head = { ...this.#tail, formatVersion: LogRecord.FORMAT_VERSION_MAX }",
     replace: `const { beginning } = this.#tail
-    const head = { ...this.#tail, formatVersion, beginning: ((this as { first?: unknown }).first ??= beginning) }`
+    const head = { ...this.#tail, formatVersion: LogRecord.FORMAT_VERSION_MAX, beginning: ((this as { first?: unknown }).first ??= beginning) }`
   },
   {
     id: "S20",

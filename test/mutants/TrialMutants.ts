@@ -192,18 +192,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "J21",
-    title: "A node states the subscribers of a script below their feature level",
-    source: "analysis",
-    file: "redis/acl/ScriptSettings.ts",
-    find: "features.level() < Levels.SUBSCRIBER_COUNTS || ",
-    replace: "",
-    test: {
-      file: "redis/state/Audiences.test.ts",
-      name: "enter the log only from their feature level on"
-    }
-  },
-  {
     id: "J22",
     title: "A script's search counts less before all members support that",
     source: "analysis",

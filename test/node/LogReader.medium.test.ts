@@ -12,7 +12,7 @@ type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
 const tailBytes = 500
 /** More than ten tails. */
 const WRITES = 80
-const SEGMENT = "000000000002.log"
+const SEGMENT = "000000000001.log"
 
 const call = (...words: ReadonlyArray<string>) => Command.encodeCall(Command.words(...words))
 

@@ -323,7 +323,6 @@ export class Cluster {
   static async start(options?: Options): Promise<Cluster> {
     const cluster = await Cluster.make(options)
     await cluster.complete()
-    // Most commands are refused until the leader has heard from every member.
     await cluster.agreed()
     return cluster
   }

@@ -110,7 +110,7 @@ describe("raftcache doctor", () => {
     assert.notMatch(program.standardOutput, /\bdown\b/)
   })
 
-  it("reports each setting that would change with the leader, but no feature level", async () => {
+  it("reports each setting that would change with the leader", async () => {
     const cluster = await Cluster.make({ parents: roomy() })
     const [n1, n2, n3] = cluster.nodes as [Node, Node, Node]
     const settings = {
@@ -118,8 +118,7 @@ describe("raftcache doctor", () => {
       MAX_MEMORY: "10mb",
       MAX_MEMORY_POLICY: "allkeys-lru",
       SCRIPT_TIME_LIMIT: "5s",
-      COMPARE_REPLICAS: "no",
-      FEATURE_LEVEL: "10"
+      COMPARE_REPLICAS: "no"
     }
     const variables = Object.entries(settings).map(([name, value]) => [`RAFTCACHE_${name}`, value])
     await n1.start({ environment: { RAFTCACHE_SYNC: "always" } })

@@ -12,7 +12,6 @@ import type { Node } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { connectLocal, readsFromMemory, readUntilLocal } from "./LocalReads.js"
 import { Program } from "./Program.js"
-import * as ReleasedProgram from "./ReleasedProgram.js"
 import type { RespClient } from "./RespClient.js"
 
 const A_WHILE = 50
@@ -169,31 +168,6 @@ describe("local reads of an application", () => {
         localReads!.fromMemory >= before[at]!.localReads!.fromMemory + A_WHILE
       return after.every(isLocal) ? true : undefined
     })
-    await cluster.stop("SIGKILL")
-  })
-})
-
-describe("local reads in a cluster with a node of release 0.1.0", () => {
-  it("take a round at followers, whichever version leads", async (context) => {
-    const released = ReleasedProgram.build(context, "6a32a0df")
-    const cluster = await Cluster.make({ flags })
-    const [old, other, follower] = cluster.nodes as [Node, Node, Node]
-    old.script = released
-    await cluster.complete()
-    for (const leader of [old, other]) {
-      await lead(cluster, leader)
-      await cluster.agreed()
-      const [writer, reader] = [await leader.connect(), await connectLocal(follower)]
-      const before = await readsFromMemory(reader)
-      for (let round = 0; round < A_WHILE; round++) {
-        const value = `${leader.id} ${round}`
-        await set(writer, value)
-        assert.strictEqual(await reader.send("GET", "k"), value)
-        assert.strictEqual(await reader.send("GET", "k"), value)
-      }
-      assert.strictEqual(await readsFromMemory(reader), before)
-      assert.strictEqual((await raftInfo(reader))["read_lease_holders"], "")
-    }
     await cluster.stop("SIGKILL")
   })
 })

@@ -31,18 +31,13 @@ const checkOut = (context: TestContext, commit: string): string => {
     if (process.env["CI"]) throw new Error(problem)
     return skip(context, problem)
   }
-  // These may not be the versions in its own lock file, but both programs of a test use them.
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"))
   return folder
 }
 
-/** Returns the path of its `main.js`, in a temporary folder. `more` are further entry points. */
-export const build = (
-  context: TestContext,
-  commit: string,
-  ...more: ReadonlyArray<string>
-): string => {
-  const folder = checkOut(context, commit)
+/** Returns the path of the `main.js` that it makes of the sources in `folder`. */
+export const bundle = (folder: string, ...more: ReadonlyArray<string>): string => {
+  // These may not be the versions in its own lock file, but both programs of a test use them.
+  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"))
   // Its own build also checks the types of all modules, which takes much longer.
   buildSync({
     absWorkingDir: folder,
@@ -62,3 +57,10 @@ export const build = (
   })
   return join(folder, "dist/main.js")
 }
+
+/** Returns the path of its `main.js`, in a temporary folder. `more` are further entry points. */
+export const build = (
+  context: TestContext,
+  commit: string,
+  ...more: ReadonlyArray<string>
+): string => bundle(checkOut(context, commit), ...more)

@@ -128,7 +128,7 @@ it("a pipe gets the whole listing of a log that is damaged", async () => {
   await client.sendAll(Array.from({ length: 10_000 }, (_, at) => ["SET", `key:${at}`, "value"]))
   for (const value of ["damaged", "later"]) await client.send("SET", "key", value)
   await node!.end("SIGTERM")
-  const log = join(node!.folder, "000000000002.log")
+  const log = join(node!.folder, "000000000001.log")
   const bytes = FileSystem.readFileSync(log)
   FileSystem.writeFileSync(
     log,

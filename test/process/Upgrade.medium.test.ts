@@ -1,8 +1,92 @@
-/** A rolling upgrade from the last release. OlderUpgrades.slow.test.ts has the others. */
-import { afterEach } from "@effect/vitest"
-import { cleanUp } from "./Cluster.js"
-import { testUpgradeFrom } from "./UpgradeWithClients.js"
+/** A rolling upgrade under load, while clients of both versions share values of `cached`. */
+import { afterEach, assert, it } from "@effect/vitest"
+import { join } from "node:path"
+import { onTestFinished } from "vitest"
+import type { TestContext } from "vitest"
+import { connect } from "../../src/promise/index.js"
+import { cleanUp, Cluster } from "./Cluster.js"
+import type { Node } from "./Cluster.js"
+import { contentOf, someOfEachType } from "./Contents.js"
+import { watchLocalReads } from "./LocalReads.js"
+import * as ReleasedProgram from "./ReleasedProgram.js"
+import { Load } from "./RollingLoad.js"
+
+const A_WHILE = 30
+
+/** The test starts nine processes. */
+const LIMIT_MILLIS = 300_000
+
+const upgrade = async (context: TestContext): Promise<void> => {
+  const released = ReleasedProgram.build(context, "726266f5", "src/promise/index.ts")
+  const cluster = await Cluster.make()
+  const [first, second, third] = cluster.nodes as [Node, Node, Node]
+  for (const node of cluster.nodes) node.script = released
+  await cluster.complete()
+  await first.raised()
+  await (await first.connect()).sendAll(someOfEachType(4))
+
+  const at = `127.0.0.1:${first.redisPort}`
+  const old = await import(join(released, "../promise/index.js")) as { connect: typeof connect }
+  let loads = 0
+  const clientOf = async (open: typeof connect) => {
+    const cache = await open({ at, requestTimeout: "1 minute", log: () => {} })
+    onTestFinished(cache.close)
+    const { getMany } = cache.cached({
+      prefix: "value:",
+      ttl: "1h",
+      ifUnavailable: "fail",
+      load: () => ++loads,
+      tags: () => ["all"]
+    })
+    return { get: () => getMany([1, 2]), invalidate: () => cache.invalidateTags(["all"]) }
+  }
+  const users = await Promise.all([connect, old.connect].map(clientOf))
+
+  const load = new Load(cluster)
+  const localReads = watchLocalReads(cluster.nodes)
+  onTestFinished(async () => void await localReads.stop())
+  const restart = async (node: Node, script: string | undefined) => {
+    const before = await users[0]!.get()
+    await load.more(A_WHILE)
+    assert.deepStrictEqual(await node.end("SIGTERM"), { code: 0, signal: null })
+    node.script = script
+    await node.start()
+    await cluster.compare()
+    // Each version gets what the other has stored, until the other invalidates it.
+    let stored = before
+    for (const [one, other] of [users, users.toReversed()]) {
+      assert.deepStrictEqual(await other!.get(), stored)
+      await one!.invalidate()
+      const loaded = await other!.get()
+      assert.isAbove(Math.min(...loaded), Math.max(...stored))
+      stored = loaded
+    }
+  }
+  await restart(first, undefined)
+  await restart(first, released)
+  for (const node of [first, second, third]) await restart(node, undefined)
+
+  await load.more(A_WHILE)
+  // Its clients repeat a write whose reply is lost, so they would count twice after a kill.
+  await load.stop()
+  const leader = await cluster.agreed()
+  await leader.end("SIGKILL")
+  leader.script = released
+  await leader.start()
+  await cluster.agreed()
+  const { outdated, reads } = await localReads.stop()
+  assert.deepStrictEqual(outdated, [])
+  assert.isAbove(reads, A_WHILE)
+  await load.verify()
+  const clients = await Promise.all(cluster.nodes.map((node) => node.connect()))
+  const [content, ...others] = await Promise.all(clients.map(contentOf))
+  assert.deepStrictEqual(others, [content, content])
+}
 
 afterEach(cleanUp)
 
-testUpgradeFrom("726266f5", { hasSameLevel: true })
+it(
+  "a rolling upgrade from the last release loses no write, and shows no outdated value",
+  upgrade,
+  LIMIT_MILLIS
+)

@@ -13,10 +13,7 @@ import { endAll, Program } from "./Program.js"
 afterEach(endAll)
 afterAll(cleanUp)
 
-/**
- * The last segment, which contains almost all entries. It begins when the feature level is raised.
- */
-const LOG = "000000000002.log"
+const LOG = "000000000001.log"
 
 let node: Node
 let copy: string

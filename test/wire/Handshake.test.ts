@@ -87,14 +87,15 @@ describe("a handshake", () => {
   })
 
   it.each([
-    ["newer", Handshake.VERSION_MAX + 1, Handshake.VERSION_MAX + 2],
-    ["older", 0, 0]
-  ])("refuses a build that is too much %s, whatever else it says", (_, min, max) => {
+    ["newer", Handshake.VERSION_MAX + 1, Handshake.VERSION_MAX + 2, /Upgrade the node with/],
+    ["older", 1, 12, /0\.7\.0 or older.* take a backup, stop all nodes/]
+  ])("refuses a build that is too much %s, whatever else it says", (_, min, max, advice) => {
     const rest = Uint8Array.of(1, 2, 3)
     const answer = Handshake.examineHello(withVersions(min, max, rest), atN2)
     assert(answer._tag === "Refused")
     assert.strictEqual(answer.reason, "UnsupportedVersion")
     assert.include(answer.message, `the other node ${min} to ${max}.`)
+    assert.match(answer.message, advice)
   })
 
   it("accepts a newer build that still speaks the same version", () => {
@@ -119,17 +120,6 @@ describe("a handshake", () => {
     const accepted = Handshake.accepted(n2, "n1", ours)
     const answer = Handshake.examineAnswer(accepted, "n2", { ...atN1, versions: theirs })
     assert.deepStrictEqual(answer, { _tag: "Accepted", peer: "n2", incarnation: "i2", version })
-  })
-
-  it("is refused without a common version, and names the supported ones", () => {
-    const hello = Handshake.hello(n1, "n2", { min: 3, max: 4 })
-    const answer = Handshake.examineHello(hello, { ...atN2, versions: both })
-    assert(answer._tag === "Refused")
-    assert.strictEqual(answer.reason, "UnsupportedVersion")
-    assert.include(
-      answer.message,
-      "n2 supports protocol versions 1 to 2, and the other node 3 to 4. Upgrade"
-    )
   })
 
   it("is invalid if its oldest version is above its newest", () => {

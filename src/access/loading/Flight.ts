@@ -77,7 +77,7 @@ export type Event =
     readonly value: "Fresh" | "Stale" | "Missing"
     readonly revision: number
   }
-  /** The cluster has the request for the claim. Older nodes do not tell the key's revision. */
+  /** The cluster has the request for the claim. Only a batch tells the key's revision. */
   | { readonly _tag: "Claimed"; readonly revision: number | undefined; readonly wasSlow: boolean }
   | { readonly _tag: "Granted"; readonly token: number }
   /** The claim has ended, or the wait for it. */

@@ -39,7 +39,7 @@ export const optional = <A>({ read, write }: Layout<A>): Layout<A | undefined> =
   read: (reader) => reader.below(2) === 0 ? undefined : read(reader)
 })
 
-/** The last field of a record, which is left out if it is undefined, as older versions do. */
+/** The last field of a record, which is left out if it is undefined. */
 export const trailing = <A>({ read, write }: Layout<A>): Layout<A | undefined> => ({
   write: (value, fields) => value === undefined ? undefined : write(value, fields),
   read: (reader) => reader.isComplete ? undefined : read(reader)

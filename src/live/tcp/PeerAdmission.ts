@@ -24,7 +24,7 @@ export interface Handlers {
 export const make = (
   { admit }: Pick<KnownPeers, "admit">,
   { incarnation, peer }: Handshake.Accepted,
-  lineage: Lineage | undefined,
+  lineage: Lineage,
   connection: TcpConnection.Connection,
   { admitted, refused }: Handlers
 ): Effect.Effect<void> =>

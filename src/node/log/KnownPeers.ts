@@ -39,8 +39,7 @@ const KnownPeer = Schema.Struct({
   id: Schema.String,
   incarnation: Schema.String,
   standing: Schema.Literal("Met", "Member", "Left"),
-  // Older versions ignore the following fields, and drop them when they write the file.
-  /** The lineage of the last process that was admitted with one. */
+  /** The lineage of the last process that was admitted. The files of 0.1.0 have none. */
   lineage: Schema.optional(
     Schema.Struct({ start: Schema.NonNegativeInt, processes: Schema.Array(Schema.String) })
   ),
@@ -90,7 +89,7 @@ export const make = (
         const decision = yield* decideNow
         const mayGoOn = recording.unsafePoll() === null &&
           decision !== "New" && decision.admission === admitted &&
-          lineage !== undefined && descends(lineage, unrecorded.get(id) ?? lineage)
+          descends(lineage, unrecorded.get(id) ?? lineage)
         if (!mayGoOn) return yield* Fiber.join(recording)
         unrecorded.set(id, lineage)
         return admitted
@@ -136,7 +135,7 @@ class PeersFile {
   add(
     id: string,
     incarnation: string,
-    lineage: Lineage.Lineage | undefined
+    lineage: Lineage.Lineage
   ): Effect.Effect<void, StorageError> {
     const { members, peers } = this.#contents
     const standing = members.includes(id) ? "Member" : "Met"
@@ -184,13 +183,13 @@ const decide = (
   self: string,
   known: KnownPeer | undefined,
   incarnation: string,
-  lineage: Lineage.Lineage | undefined
+  lineage: Lineage.Lineage
 ): Decision => {
   if (known === undefined) return "New"
   if (known.incarnation !== incarnation) {
     return known.standing === "Left" ? "New" : { admission: wrongIncarnation(known.id, self) }
   }
-  const relation = lineage && known.lineage ? Lineage.relate(lineage, known.lineage) : "Unknown"
+  const relation = known.lineage ? Lineage.relate(lineage, known.lineage) : "Unknown"
   if (relation === "Same") return { admission: admitted }
   if (relation === "Earlier") return { admission: earlierProcess(known.id, self) }
   // Once a copy has appeared, only a process that descends from the recorded one is admitted.
@@ -199,7 +198,6 @@ const decide = (
   if (relation === "Forked") {
     return { admission: oldCopy(known.id, self), changed: { ...known, wentBack: true } }
   }
-  if (lineage === undefined) return { admission: admitted }
   return { admission: admitted, changed: { ...known, lineage, wentBack: undefined } }
 }
 

@@ -1,10 +1,13 @@
-/** Makes the refusals of reads and writes, which name the long command that a request waits for. */
-import type { Refused } from "../Node.js"
+/** Makes the refusals of reads and writes, which name what a request has waited for. */
+import type { Refused, Status } from "../Node.js"
 
 export type Refusal = (reason: Refused["reason"]) => Refused
 
-/** `busy` returns `Status.busy`. */
-export const make = (busy: () => string | undefined = () => undefined): Refusal => (reason) => {
-  const description = busy()
-  return { _tag: "Refused", reason, ...(description === undefined ? {} : { busy: description }) }
+export type Hindrance = Pick<Status, "awaitsLevel" | "busy">
+
+export const make = (hindrance: () => Hindrance = () => ({})): Refusal => (given) => {
+  const { awaitsLevel, busy } = hindrance()
+  // The cluster has a leader and is not overloaded, and its other members may serve.
+  const reason = awaitsLevel && given !== "Stopping" ? "Behind" : given
+  return { _tag: "Refused", reason, ...(busy === undefined ? {} : { busy }) }
 }

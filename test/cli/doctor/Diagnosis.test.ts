@@ -99,10 +99,9 @@ describe("with a leader, the diagnosis", () => {
     )
   })
 
-  it("calls a silent member down if only version 0.1, which lists no connections, answers", () => {
-    const old = member("n1", {}, { unconnected: undefined })
-    assert.deepStrictEqual(findingsOf(old, silent("n2", "refused")), ["problem down"])
-    assert.deepStrictEqual(findingsOf(old, silent("n2")), ["note unexamined"])
+  it("names a leader that has not raised the feature level, and what to do", () => {
+    const { summary } = Diagnosis.of([member("n1"), member("n2", { awaits_feature_level: "1" })])
+    assert.match(summary, /n2 serves no requests, because the leader n1 .* raftcache transfer n2$/)
   })
 
   it("finds clocks that differ, but does not take a slow answer for that", () => {
@@ -149,13 +148,13 @@ describe("with a leader, the diagnosis", () => {
     assert.isEmpty(findingsOf(endingIn(15)))
   })
 
-  const limited = { used_memory: "95", maxmemory: "100", maxmemory_policy: "noeviction" }
+  const limited = { used_memory: "95", maxmemory_effective: "100", maxmemory_policy: "noeviction" }
 
   it.each<[string, Report["info"], Report["info"]]>([
     ["problem disk", { disk_free_bytes: "9", disk_size_bytes: "100" }, { disk_free_bytes: "10" }],
     ["problem disk", { disk_free_inodes: "9", disk_inodes: "100" }, { disk_free_inodes: "10" }],
     ["problem disk", { disk_free_inodes: "0", disk_inodes: "40" }, { disk_inodes: "0" }],
-    ["problem memory", limited, { maxmemory: "0" }],
+    ["problem memory", limited, { maxmemory_effective: "0" }],
     ["problem memory", limited, { maxmemory_policy: "allkeys-lru" }],
     ["problem memory", { ...limited, maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" }, {
       db3: "keys=9,expires=9"

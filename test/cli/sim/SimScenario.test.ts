@@ -27,7 +27,7 @@ unsynced data
   })
 
   it("has the longest election timeout, if a process has another one", () => {
-    const starts = [[{ featureLevel: 2, electionTimeoutMillis: 900 }]]
+    const starts = [[{ featureLevel: 11, electionTimeoutMillis: 900 }]]
     assert.include(SimScenario.describe({ ...scenarioOf(42), starts }), "election 300 to 900 ms,")
   })
 })

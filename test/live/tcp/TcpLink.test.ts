@@ -93,8 +93,7 @@ describe("a node that dials a peer", () => {
     Effect.gen(function*() {
       const { knownPeers } = RawPeer.options("n1")
       const disk = yield* Effect.makeLatch()
-      const admit: typeof knownPeers.admit = (peer, incarnation) =>
-        disk.whenOpen(knownPeers.admit(peer, incarnation))
+      const admit: typeof knownPeers.admit = (...peer) => disk.whenOpen(knownPeers.admit(...peer))
       const { n1, n2 } = yield* dialling({}, { knownPeers: { ...knownPeers, admit } })
       const connection = yield* next(n2)
       const long = new Uint8Array(Handshake.HANDSHAKE_LIMIT_BYTES + 1)

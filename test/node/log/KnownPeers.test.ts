@@ -10,6 +10,12 @@ import type { KnownPeers as Service } from "../../../src/service/Storage.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
 import * as Lineage from "../../../src/wire/Lineage.js"
 
+/** The lineage of a folder that these processes have opened, one letter for each. */
+const after = (processes: string): Lineage.Lineage => ({
+  start: processes.length,
+  processes: [...processes].reduce(Lineage.append, [])
+})
+
 /** One start of n1 on `disk`. */
 const using = <A, E>(disk: MemoryDisk.MemoryDisk, use: (self: Service) => Effect.Effect<A, E>) =>
   Effect.runSync(
@@ -23,7 +29,7 @@ const using = <A, E>(disk: MemoryDisk.MemoryDisk, use: (self: Service) => Effect
 /** Starts n1 and returns its reply to `peer` with `incarnation`. */
 const meets = (disk: MemoryDisk.MemoryDisk, peer: string, incarnation: string): string =>
   Either.getOrThrow(
-    using(disk, ({ admit }) => Effect.map(admit(peer, incarnation), ({ _tag }) => _tag))
+    using(disk, ({ admit }) => Effect.map(admit(peer, incarnation, after("a")), ({ _tag }) => _tag))
   )
 
 const settles = (
@@ -47,7 +53,7 @@ describe("a node", () => {
   it("explains a refusal and names the command that helps", () => {
     const disk = MemoryDisk.make()
     meets(disk, "n2", "i2")
-    const meeting = Either.getOrThrow(using(disk, ({ admit }) => admit("n2", "wiped")))
+    const meeting = Either.getOrThrow(using(disk, ({ admit }) => admit("n2", "wiped", after("a"))))
     assert(meeting._tag === "Refused")
     assert.include(
       meeting.message,
@@ -141,26 +147,22 @@ describe("a node", () => {
     const disk = MemoryDisk.make()
     meets(disk, "n2", "i2")
     MemoryDisk.flipBit(disk, KnownPeers.FILE, 100)
-    const error = Either.flip(using(disk, ({ admit }) => admit("n2", "i2"))).pipe(Either.getOrThrow)
+    const error = Either.flip(using(disk, ({ admit }) => admit("n2", "i2", after("a")))).pipe(
+      Either.getOrThrow
+    )
     assert(error._tag === "StorageError")
     assert.strictEqual(error.reason, "Corrupt")
   })
 })
 
-/** The lineage of a folder that these processes have opened, one letter for each. */
-const after = (processes: string): Lineage.Lineage => ({
-  start: processes.length,
-  processes: [...processes].reduce(Lineage.append, [])
-})
-
-const verdictOf = ({ admit }: Service, lineage: Lineage.Lineage | undefined) =>
+const verdictOf = ({ admit }: Service, lineage: Lineage.Lineage) =>
   Effect.map(
     admit("n2", "i2", lineage),
     (admission) => admission._tag === "Admitted" ? admission._tag : admission.reason
   )
 
 /** The verdicts on processes of n2 that connect one after the other. n1 restarts in between. */
-const verdicts = (...lineages: ReadonlyArray<Lineage.Lineage | undefined>): string => {
+const verdicts = (...lineages: ReadonlyArray<Lineage.Lineage>): string => {
   const disk = MemoryDisk.make()
   return lineages.map((lineage) => {
     MemoryDisk.crash(disk)
@@ -191,31 +193,31 @@ describe("a process of a known peer", () => {
     assert.strictEqual(verdicts(after(`ab${many}`), after("aX")), "Admitted WentBack")
   })
 
-  it("stays refused after many restarts, and after a downgrade", () => {
+  it("stays refused after many restarts", () => {
     assert.strictEqual(
-      verdicts(after("ab"), after("aX"), after(`aX${many}`), undefined),
-      "Admitted WentBack WentBack WentBack"
+      verdicts(after("ab"), after("aX"), after(`aX${many}`)),
+      "Admitted WentBack WentBack"
     )
   })
 
   it("is admitted on its own folder after a copy was refused", () => {
     assert.strictEqual(
-      verdicts(after("ab"), after("aX"), after("abc"), undefined),
+      verdicts(after("ab"), after("aX"), after("abc"), after("abcd")),
       "Admitted WentBack Admitted Admitted"
     )
   })
 
   it("is not taken for a copy if its connection arrives after that of the next process", () => {
     assert.strictEqual(
-      verdicts(after("ab"), after("a"), undefined),
+      verdicts(after("ab"), after("a"), after("ab")),
       "Admitted Replaced Admitted"
     )
   })
 
-  it("is admitted before, during and after a time with a version that keeps no lineage", () => {
+  it("is admitted if its folder has lost its lineage, as 0.1.0 drops it", () => {
     assert.strictEqual(
-      verdicts(undefined, after("ab"), undefined, { start: 4, processes: ["d"] }),
-      "Admitted Admitted Admitted Admitted"
+      verdicts(after("ab"), { start: 4, processes: ["d"] }),
+      "Admitted Admitted"
     )
   })
 
@@ -304,9 +306,9 @@ describe("a new peer that cannot be written to disk", () => {
     const outcome = using(disk, ({ admit }) =>
       Effect.gen(function*() {
         disk.fault = () => "NoSpace"
-        const failed = yield* Effect.flip(admit("n2", "i2"))
+        const failed = yield* Effect.flip(admit("n2", "i2", after("a")))
         disk.fault = () => undefined
-        return [failed, yield* admit("n2", "i2")] as const
+        return [failed, yield* admit("n2", "i2", after("a"))] as const
       }))
     const [failed, later] = Either.getOrThrow(outcome)
     assert.strictEqual(failed.reason, "Full")
@@ -321,7 +323,7 @@ describe("a new peer that cannot be written to disk", () => {
         meets(disk, "n2", "i2")
         let left = operations
         disk.fault = () => left-- > 0 ? undefined : "Failed"
-        hasFailed = Either.isLeft(using(disk, ({ admit }) => admit("n3", "i3")))
+        hasFailed = Either.isLeft(using(disk, ({ admit }) => admit("n3", "i3", after("a"))))
         disk.fault = () => undefined
         MemoryDisk.crash(disk, {
           steps: (_, count) => part * count,

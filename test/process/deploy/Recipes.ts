@@ -1,7 +1,7 @@
 /** The commands of the manual, so that tests run them word for word. */
 import { read } from "../../docs/Markdown.js"
 
-const PAGES = ["deployment", "recovery", "older-versions"]
+const PAGES = ["deployment", "recovery", "upgrades"]
 
 /** The blocks of code between a heading and the next one, without their prompts. */
 export const recipesOf = (heading: string): ReadonlyArray<string> => {

@@ -1,10 +1,7 @@
 /** What the server adds to scripts: permissions, its limit of work, tracking and receivers. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Levels from "../../../src/contract/Levels.js"
 import * as EncodedRights from "../../../src/kv/acl/EncodedRights.js"
-import * as FakeServer from "../FakeServer.js"
-import { request } from "../RawClient.js"
 import { serve } from "./Guarded.js"
 
 /** A request whose script has no spaces. */
@@ -125,18 +122,4 @@ describe("a script at a server", () => {
         expect(yield* reader.next).toEqual(["invalidate", ["a"]])
       })
   )
-
-  it.scopedLive("is refused during a rolling upgrade, unlike SCRIPT EXISTS and FLUSH", () =>
-    Effect.gen(function*() {
-      const { converse, node } = yield* FakeServer.serve()
-      const membersBlocking = [{ id: "n2", isDisconnected: false }]
-      Object.assign(node, { featureLevel: Levels.DATA_TYPES - 1, membersBlocking })
-      const replies = yield* converse(
-        request("SCRIPT", "EXISTS", "a"),
-        request("SCRIPT", "FLUSH"),
-        request("EVAL", "return 1", "0")
-      )
-      expect(replies).toMatch(/^\*1\r\n:0\r\n\+OK\r\n-ERR EVAL needs feature level 6/)
-      expect(node.calls.filter(({ kind }) => kind === "write")).toEqual([])
-    }))
 })

@@ -3,7 +3,6 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
 import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/contract/Command.js"
-import * as Levels from "../../../src/contract/Levels.js"
 import * as Closing from "../../../src/redis/server/Closing.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import type { FakeNode } from "../FakeNode.js"
@@ -139,14 +138,11 @@ describe("a blocking pop", () => {
       })
   )
 
-  it.scoped("is refused below its feature level, and for too many keys", () =>
+  it.scoped("is refused for too many keys", () =>
     Effect.gen(function*() {
-      const { ask, node } = yield* setUp
+      const { ask } = yield* setUp
       const keys = "k ".repeat(Waiters.KEYS_LIMIT + 1)
       expect(yield* ask(`BLPOP ${keys}0`)).toMatch(/^-ERR .* at most 10000 keys/)
-      node.featureLevel = Levels.DATA_TYPES - 1
-      node.membersBlocking = [{ id: "n2", isDisconnected: true }]
-      expect(yield* ask("BLPOP k 0")).toMatch(/^-ERR BLPOP .*feature level 6/)
     }))
 
   it.scoped("is refused at once by a full store only if it needs memory", () =>
