@@ -29,6 +29,7 @@ import { mutants as loading } from "./LoadingMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
 import { mutants as model } from "./ModelMutants.js"
 import type { Mutant } from "./Mutant.js"
+import { mutants as oldEntries } from "./OldEntryMutants.js"
 import { mutants as pauses } from "./PauseMutants.js"
 import { mutants as quorums } from "./QuorumMutants.js"
 import { mutants as readLeases } from "./ReadLeaseMutants.js"
@@ -64,6 +65,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...rejoining,
   ...restores,
   ...featureLevels,
+  ...oldEntries,
   ...leases,
   ...readLeases,
   ...failovers,

@@ -2,6 +2,7 @@
  * Bugs in the key-value store.
  */
 import type { Mutant } from "./Mutant.js"
+import { oldEntry } from "./OldEntryMutants.js"
 
 const own = (
   id: string,
@@ -140,13 +141,15 @@ export const mutants: ReadonlyArray<Mutant> = [
       "      .slice(0, command.evicted.length).map(({ name, revision }) => ({ key: name, revision }))\n" +
       "      .filter((each) => store.evict(each))"
   ),
-  own(
-    "K18",
-    "A snapshot does not restore the feature level",
-    "kv/store/Store.ts",
-    "    this.featureLevel = loading.featureLevel\n",
-    ""
-  ),
+  {
+    id: "K18",
+    title: "A snapshot does not restore the feature level",
+    source: "analysis",
+    file: "kv/store/Store.ts",
+    find: "    this.featureLevel = loading.featureLevel\n",
+    replace: "",
+    test: oldEntry("a snapshot keeps the old sizes of keys")
+  },
   own(
     "K19",
     "A snapshot does not contain the memory limit",
@@ -331,13 +334,15 @@ export const mutants: ReadonlyArray<Mutant> = [
     "    this.#bytes += bytes\n    this.#mostBytes",
     "    this.#mostBytes"
   ),
-  own(
-    "K45",
-    "Writes are limited at the first feature level, too",
-    "contract/Levels.ts",
-    "export const LIMITED_WRITES = 2",
-    "export const LIMITED_WRITES = 1"
-  ),
+  {
+    id: "K45",
+    title: "Writes are limited at the first feature level, too",
+    source: "analysis",
+    file: "contract/Levels.ts",
+    find: "export const LIMITED_WRITES = 2",
+    replace: "export const LIMITED_WRITES = 1",
+    test: oldEntry("a write may have any cost")
+  },
   own(
     "K46",
     "A long string is changed in place although a reader has seen it",
@@ -378,13 +383,15 @@ export const mutants: ReadonlyArray<Mutant> = [
     "if (to < this.#end) this.#bytes.copyWithin",
     "if (lengthBytes <= to - from) this.#bytes.copyWithin"
   ),
-  own(
-    "K51",
-    "Keys are counted by the size of their records at the first feature level, too",
-    "contract/Levels.ts",
-    "export const RECORD_SIZES = 3",
-    "export const RECORD_SIZES = 1"
-  ),
+  {
+    id: "K51",
+    title: "Keys are counted by the size of their records at the first feature level, too",
+    source: "analysis",
+    file: "contract/Levels.ts",
+    find: "export const RECORD_SIZES = 3",
+    replace: "export const RECORD_SIZES = 1",
+    test: oldEntry("a key has the size of its objects")
+  },
   own(
     "K52",
     "Expired fields of a hash are never removed",
@@ -514,13 +521,15 @@ export const mutants: ReadonlyArray<Mutant> = [
     "writer.error(ofLimit({ budget: costs }, refusal))",
     "writer.error(refusal)"
   ),
-  own(
-    "K68",
-    "A transaction is undone for its cost before all members do so",
-    "kv/Transaction.ts",
-    "if (featureLevel < Levels.WHOLE_TRANSACTIONS) {",
-    "if (false) {"
-  ),
+  {
+    id: "K68",
+    title: "A transaction is undone for its cost before all members do so",
+    source: "analysis",
+    file: "kv/Transaction.ts",
+    find: "if (featureLevel < Levels.WHOLE_TRANSACTIONS) {",
+    replace: "if (false) {",
+    test: oldEntry("a transaction is refused for its estimated cost")
+  },
   {
     id: "K69",
     title: "Keys that expire in the same millisecond are ordered by their place in memory",
