@@ -17,8 +17,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node remembers only the first process of a peer",
     source: "analysis",
     file: "node/log/KnownPeers.ts",
-    find: `  if (lineage === undefined) return { admission: admitted }`,
-    replace: `  if (lineage === undefined || known.lineage) return { admission: admitted }`,
+    find: "changed: { ...known, lineage, wentBack",
+    replace: "changed: { ...known, lineage: known.lineage ?? lineage, wentBack",
     test: {
       file: "node/log/KnownPeers.test.ts",
       name: "is refused if it runs on an old copy with fewer starts"

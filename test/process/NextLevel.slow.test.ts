@@ -54,9 +54,9 @@ it(
 
     await restart(n1, next)
     await restart(n2, next)
-    assert.match(String(await ask("GETDEL", "k")), refusal)
+    assert.match(JSON.stringify(await ask("GETDEL", "k")), refusal)
     await restart(n3, next, { RAFTCACHE_FEATURE_LEVEL: String(NEWEST) })
-    assert.match(String(await ask("GETDEL", "k")), refusal)
+    assert.match(JSON.stringify(await ask("GETDEL", "k")), refusal)
     await restart(n2, undefined)
     await restart(n2, next)
 

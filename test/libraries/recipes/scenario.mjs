@@ -116,7 +116,8 @@ const firstSince = (time, name, kind) => eventsOf(name, kind).find(({ began }) =
 
 const untilEach = (clients, what, holds) => {
   const missing = () => clients.filter((name) => !holds(name))
-  const details = () => missing().map((name) => `${name} does not ${what}`)
+  const details = () =>
+    missing().map((name) => `${name} does not ${what}: ${JSON.stringify(events[name].slice(-3))}`)
   return eventually(async () => missing().length === 0 || undefined, details, LIMIT_MILLIS)
 }
 
