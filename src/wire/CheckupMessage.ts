@@ -1,4 +1,4 @@
-/** The messages by which nodes check each other (node/checks/Checkups.ts). Since protocol 9. */
+/** The messages by which nodes check each other (node/checks/Checkups.ts). */
 import * as Layout from "../base/bytes/Layout.js"
 import type { Index } from "../raft/EntryId.js"
 import type { NodeId } from "../raft/Event.js"
@@ -51,7 +51,7 @@ export interface ClockReading {
   readonly millis: number
 }
 
-/** Sent with each `Checkup`, since protocol 12: the members to which the sender is connected. */
+/** Sent with each `Checkup`: the members to which the sender is connected. */
 export interface Connections {
   readonly _tag: "Connections"
   readonly members: ReadonlyArray<NodeId>

@@ -45,7 +45,7 @@ export interface ForwardRefused {
 
 /**
  * Tells the leader that the sender is reached at `address`, not at its address in the log
- * (node/OwnAddress.ts). Since protocol 7.
+ * (node/OwnAddress.ts).
  */
 export interface Moved {
   readonly _tag: "Moved"

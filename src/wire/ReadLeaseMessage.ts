@@ -1,4 +1,4 @@
-/** Encoding of the messages about read leases (raft/reads/ReadLease.ts). Since protocol 7. */
+/** Encoding of the messages about read leases (raft/reads/ReadLease.ts). */
 import type { ReadLeaseGranted, ReadLeaseRequest } from "../raft/Message.js"
 import type { Reader, Writer } from "./Bytes.js"
 

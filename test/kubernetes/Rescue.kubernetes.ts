@@ -25,7 +25,9 @@ describe("a restore", () => {
       await site.expectEverywhere("hello")
       expect(await site.countOldFolders()).toEqual([count, count, count])
     }
-    const [folder] = /node\.old-[\w-]+/.exec(await site.run(STOP, INSPECT))!
+    const folders = await site.run(STOP, INSPECT)
+    expect(folders).toMatch(/^raftcache-\d: .* entries up to \d+ \(term \d+\)$/m)
+    const [folder] = /node\.old-[\w-]+/.exec(folders)!
     await site.run(`${RECOVER}:${folder}`)
     await site.expectEverywhere("later")
   })

@@ -85,15 +85,21 @@ describe("nodes with a secret", () => {
   ])("refuse a node with %s, and both ends say why, once", async (_, secret, ofN3, ofN1) => {
     const debug = ["--log-level", "debug"]
     const own = [...withSecret(), ...debug]
-    const { nodes } = await nodesOf(own, own, secret ? [...withSecret(secret), ...debug] : debug)
-    const [n1, n2, n3] = nodes as [Node, Node, Node]
+    const { nodes: founders, peers } = await nodesOf(own, own, own)
+    await Promise.all(founders.map((node) => node.start()))
+    for (const node of founders) await node.raised()
+    await Promise.all(founders.map((node) => node.end("SIGKILL")))
+    const [n1, n2, { folder, redisPort }] = founders as [Node, Node, Node]
+    const wrong = secret ? withSecret(secret) : []
+    const n3 = new Node("n3", redisPort, folder, ["--peers", peers, ...wrong, ...debug])
+    const nodes = [n1, n2, n3]
     await Promise.all([n1.start(), n3.start()])
     const toN1 = new RegExp(`no connection to n1 .*${ofN3}`)
     await Promise.all([n3.program.said(toN1), n1.program.said(new RegExp(ofN1))])
-    // n3 dials n1 again and again while the others meet.
+    // n3 dials n1 again and again while the others elect a leader.
     await n2.start()
     const [client, stranger] = [await n1.connect(), await n3.connect()]
-    await n2.program.said(/no connection to n3\. .*A new cluster needs all its members/)
+    assert.strictEqual(await client.send("SET", "key", "value"), "OK")
     assert.strictEqual((await raftInfo(stranger))["leader_id"], "")
     assert.strictEqual(occurrences(n1.program.output, ofN1), 1)
     assert.lengthOf(n3.program.output.split("\n").filter((line) => toN1.test(line)), 1)

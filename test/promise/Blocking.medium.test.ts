@@ -51,6 +51,13 @@ describe.each([
     expect(await waiting).toEqual(reply)
   })
 
+  it.each([["0x1p-2", /decimal digits/], ["soon", /not a float/]])(
+    "the timeout %s is an error, and no endless wait",
+    async (timeout, error) => {
+      await expect((await start()).send(`BLPOP k ${timeout}`)).rejects.toThrow(error)
+    }
+  )
+
   it.each([
     "BLPOP k 0.001",
     "XREAD BLOCK 1 STREAMS x $",

@@ -2,9 +2,6 @@
  * RATELIMIT, which Redis does not have: there a rate limiter needs a script. It takes tokens from a
  * limit in one log entry and by the log's clock, so concurrent requests never conflict. The two
  * algorithms are those of `RateLimiter` in `@effect/experimental`.
- *
- * The key holds a string in the format that cache/RateLimits.ts also writes below the command's
- * feature level, so a limit stays in force when the level is raised.
  */
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
@@ -18,7 +15,7 @@ import {
 import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import { stringAt } from "./StringAccess.js"
 
-export const FEATURE_LEVEL = 6
+const FEATURE_LEVEL = 6
 
 export interface Wanted {
   readonly algorithm: "window" | "bucket"
@@ -32,7 +29,7 @@ export interface Wanted {
 }
 
 /** The key of a limit. It expires when no token counts any more, so an absent key has none. */
-export interface Counter {
+interface Counter {
   readonly value: Uint8Array
   readonly expiresAtMillis: number | undefined
 }
@@ -52,7 +49,7 @@ export const NUMBER_LIMIT = Number.MAX_SAFE_INTEGER
 /** Maximum length of an argument or a counter. It bounds the cost of the command. */
 const TEXT_LIMIT_BYTES = 128
 
-export const NOT_A_COUNTER = "ERR the key holds another value than the counter of this algorithm"
+const NOT_A_COUNTER = "ERR the key holds another value than the counter of this algorithm"
 
 const NEGATIVE = "ERR the limit and the interval must not be negative"
 
@@ -120,7 +117,7 @@ const bucket: Algorithm = ({ intervalMillis, limit, overflows, tokens }, counter
 const algorithms = { window, bucket }
 
 /** Takes tokens at the time `now`. Returns undefined if the key holds something else. */
-export const take: Algorithm = (wanted, counter, now) => {
+const take: Algorithm = (wanted, counter, now) => {
   const isOver = (counter?.expiresAtMillis ?? Infinity) <= now
   return algorithms[wanted.algorithm](wanted, isOver ? undefined : counter, now)
 }
