@@ -5,7 +5,7 @@
  * heartbeats. So the node must prove again and again that it has searched all that the leader has
  * committed: by a read index (thesis 6.4).
  */
-import * as Durability from "../../raft/Durability.js"
+import * as DiskStall from "../../raft/election/DiskStall.js"
 import type { Ref } from "../../raft/Event.js"
 import type { State } from "../../raft/State.js"
 import type { ApplySteps } from "../ApplySteps.js"
@@ -59,7 +59,7 @@ export class Deadlines {
     // A follower that applies ahead of its disk gets its replies without that disk.
     const needsDisk = state.role === "Leader" || state.config.limits.aheadBytes === undefined
     return isBusy && state.leader !== undefined &&
-      (!needsDisk || state.now < Durability.leaderStalledAt(state)) &&
+      (!needsDisk || state.now < DiskStall.leaderStalledAt(state)) &&
       (!needsVerdict || state.now < this.#provenAt + this.#timeoutTicks)
   }
 

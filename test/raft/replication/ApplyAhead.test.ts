@@ -3,6 +3,7 @@ import { Struct } from "effect"
 import { describe, expect, it } from "vitest"
 import type { Action } from "../../../src/raft/Action.js"
 import * as Durability from "../../../src/raft/Durability.js"
+import * as DiskStall from "../../../src/raft/election/DiskStall.js"
 import * as Entries from "../../../src/raft/Entry.js"
 import type { Event } from "../../../src/raft/Event.js"
 import { BULK_BYTES } from "../../../src/raft/Limits.js"
@@ -117,7 +118,7 @@ describe("a follower whose disk hangs", () => {
     const full = hung(5, { ...limits, aheadBytes: 1e6, inflightAppends: 4 })
     const [state] = run(full, tick(7), next(6), persisted(4))
     expect(state.writes).toHaveLength(1)
-    expect(Durability.stalledAt(state)).toBe(full.now + state.config.electionTimeoutTicks)
+    expect(DiskStall.stalledAt(state)).toBe(full.now + state.config.electionTimeoutTicks)
   })
 })
 
@@ -260,12 +261,12 @@ describe("a leader whose own disk is slow", () => {
     const bootstrap = members(0, ["n1", "n2", "n3"], sync && { sync })
     const items = [{ ref: 1, bytes: new Uint8Array(mebibytes << 20) }]
     const [state] = run(leader({ bootstrap, limits: given }), { _tag: "Propose", items })
-    expect(Durability.stepDownAt(state) - state.now).toBe(10 * timeouts)
+    expect(DiskStall.stepDownAt(state) - state.now).toBe(10 * timeouts)
   })
 
   it("times each write from the end of the one before it", () => {
     const ahead = committed(committed(leader({ limits }), 1), 2)
     const [state] = run(ahead, tick(5), persisted(ahead.seq - 1))
-    expect(Durability.leaderStalledAt(state)).toBe(Durability.leaderStalledAt(ahead) + 5)
+    expect(DiskStall.leaderStalledAt(state)).toBe(DiskStall.leaderStalledAt(ahead) + 5)
   })
 })
