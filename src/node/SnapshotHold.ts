@@ -29,7 +29,7 @@ export const after = (
   limits: Limits,
   millis: number = HOLD_MILLIS
 ): SnapshotHold => ({
-  ticks: limits.tailBytes === undefined ? 0 : Ticker.toTicks(millis),
+  ticks: limits.tailBytes === Infinity ? 0 : Ticker.toTicks(millis),
   logBytes: LOG_SHARE.ofData * fromBytes + LOG_SHARE.ofSnapshotBytes * limits.snapshotBytes,
   reservedBytes: keptBytes.map((bytes) => WRITES_PER_DATA * bytes),
   workBytes: REPLAY_HOLDS * millis * 1_000 * WORK_BYTES_PER_MICRO,

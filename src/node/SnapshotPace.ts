@@ -26,7 +26,7 @@ export class SnapshotPace {
   /** `wake` is called when a snapshot that was found to be behind has caught up. */
   constructor(
     { memory }: Pick<StateMachine["Type"], "memory">,
-    { tailBytes = Infinity }: Config["limits"],
+    { tailBytes }: Config["limits"],
     wake: () => void
   ) {
     this.#memory = memory

@@ -100,7 +100,7 @@ export const compacted = (next: Draft): void => {
  * leader has not committed: they have a limit of their own, which needs their exact sizes.
  */
 export const trim = (next: Draft): void => {
-  const { commit, config: { limits: { tailBytes = Infinity } }, log, role, stable } = next
+  const { commit, config: { limits: { tailBytes } }, log, role, stable } = next
   const bytes = log.loadedBytes - (role === "Leader" ? next.uncommittedBytes : 0)
   if (bytes <= tailBytes) return
   const upTo = role === "Leader" ? Math.min(stable, commit) : stable

@@ -6,9 +6,7 @@
 import type { Fault } from "../api/Faults.js"
 import * as MemoryShares from "../base/MemoryShares.js"
 import { defaults } from "../node/Timeouts.js"
-import * as FeatureLevel from "../raft/FeatureLevel.js"
-import { LEASE_IDLE_TIMEOUTS } from "../raft/Limits.js"
-import { defaultLimits } from "../raft/State.js"
+import { nodeLimits } from "../raft/Limits.js"
 import * as Dice from "../sim/engine/Dice.js"
 import type { ClockConditions, NetworkConditions, Scenario } from "../sim/faults/Scenario.js"
 
@@ -50,10 +48,6 @@ const GOOD_DISK: Scenario["disk"] = {
 }
 
 export const make = ({ faults, nodes, seed }: Options): Scenario => {
-  const start = {
-    featureLevel: FeatureLevel.NEWEST,
-    electionTimeoutMillis: defaults.electionTimeoutMillis
-  }
   const calm: Scenario = {
     seed,
     nodes,
@@ -62,18 +56,13 @@ export const make = ({ faults, nodes, seed }: Options): Scenario => {
     granularityMicros: 1,
     windowMicros: 0,
     ...defaults,
-    limits: {
-      ...defaultLimits,
-      leaseIdleTimeouts: LEASE_IDLE_TIMEOUTS,
-      aheadBytes: MemoryShares.ample.logBytes
-    },
+    limits: nodeLimits(MemoryShares.ample),
     segmentLimitBytes: 1 << 26,
     snapshotBlockBytes: 20_000,
     network: GOOD_NETWORK,
     disk: GOOD_DISK,
     clocks: [],
     memory: [],
-    starts: Array.from({ length: nodes }, () => [start]),
     faults: [],
     operations: [],
     safetyMicros: 0

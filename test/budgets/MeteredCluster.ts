@@ -8,11 +8,11 @@ import type { Clock } from "effect"
 import { onTestFinished } from "vitest"
 import * as LocalStore from "../../src/access/node/LocalStore.js"
 import * as MemoryShares from "../../src/base/MemoryShares.js"
-import * as HeapLimit from "../../src/live/memory/HeapLimit.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import * as Timeouts from "../../src/node/Timeouts.js"
+import { nodeLimits } from "../../src/raft/Limits.js"
 import * as Raft from "../../src/raft/Raft.js"
 import { Disk } from "../../src/service/Disk.js"
 import * as DiskLayer from "../../src/sim/disk/DiskLayer.js"
@@ -105,7 +105,7 @@ export class MeteredCluster {
     const folder = { clusterId: "0123456789abcdef", nodeId: nodeId(number), members }
     const layer = NodeProgram.layer({
       ...Timeouts.defaults,
-      limits: HeapLimit.limits(MemoryShares.ample),
+      limits: nodeLimits(MemoryShares.ample),
       step: (state, event) => {
         this.#usage.steps += 1
         return Raft.step(state, event)

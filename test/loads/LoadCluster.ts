@@ -5,11 +5,11 @@
 import { Cause, Context, Effect, Layer, Scope } from "effect"
 import * as LocalStore from "../../src/access/node/LocalStore.js"
 import * as MemoryShares from "../../src/base/MemoryShares.js"
-import * as HeapLimit from "../../src/live/memory/HeapLimit.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
 import { Node } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import * as Timeouts from "../../src/node/Timeouts.js"
+import { nodeLimits } from "../../src/raft/Limits.js"
 import * as Serving from "../../src/redis/server/Serving.js"
 import { ClientNetwork } from "../../src/service/ClientNetwork.js"
 import { Endpoints } from "../../src/service/Endpoints.js"
@@ -201,7 +201,7 @@ export class LoadCluster {
     const ids = range(this.#world.scenario.nodes).map(nodeId)
     const members = Object.fromEntries(ids.map((id) => [id, ""]))
     const folder = { clusterId: "0123456789abcdef", nodeId: nodeId(number), members }
-    const limits = HeapLimit.limits(MemoryShares.ample)
+    const limits = nodeLimits(MemoryShares.ample)
     const device: Device = new Device(this)
     const layer = NodeProgram.layer({ ...Timeouts.defaults, limits, ...options }).pipe(
       Layer.provide(this.#network.layer(number)),

@@ -78,7 +78,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Receipts of a follower that only waits for its disk prolong a transfer",
     source: "the first version of applying ahead",
     file: "raft/replication/Congestion.ts",
-    find: "if (hasAll && next.config.limits.aheadBytes !== undefined) return",
+    find: "if (hasAll && next.config.limits.aheadBytes > 0) return",
     replace: "void hasAll",
     test: {
       file: "sim/oracles/process/ExtensionOracle.test.ts",

@@ -92,7 +92,7 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     id: "CR11",
     title: "A round is narrow although the next heartbeat is far away",
     file: "raft/reads/HeartbeatRounds.ts",
-    find: "heartbeatDueAt - now <= config.limits.narrowRoundTicks! &&",
+    find: "heartbeatDueAt - now <= config.limits.narrowRoundTicks &&",
     replace: ""
   },
   {

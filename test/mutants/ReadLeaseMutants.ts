@@ -268,18 +268,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "F28",
-    title: "A node asks for a lease below the feature level of read leases",
-    source: "analysis",
-    file: "raft/reads/ReadLease.ts",
-    find: "< FeatureLevel.READ_LEASES",
-    replace: "< 0",
-    test: {
-      file: "raft/reads/ReadLease.test.ts",
-      name: "does not ask below the feature level, or while it may lack entries"
-    }
-  },
-  {
     id: "F29",
     title: "An entry whose keys are not known touches no key",
     source: "analysis",

@@ -157,7 +157,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A leader whose disk has stalled does not step down",
     source: "analysis",
     file: "raft/election/Election.ts",
-    find: `  if (now >= Durability.stepDownAt(next)) {
+    find: `  if (now >= DiskStall.stepDownAt(next)) {
     return StepDown.stepDown(step, term, "own disk stalled")
   }
 `,
@@ -220,7 +220,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "V33",
     title: "A leader steps down for a stall that all disks share",
     source: "analysis",
-    file: "raft/Durability.ts",
+    file: "raft/election/DiskStall.ts",
     find: "now < earliestAt",
     replace: "true",
     test: { file: "node/SlowDisks.medium.test.ts", name: "reads go on at 3 nodes with 0 down" }
@@ -229,7 +229,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "V34",
     title: "A shared stall keeps a leader without a bound",
     source: "analysis",
-    file: "raft/Durability.ts",
+    file: "raft/election/DiskStall.ts",
     find: ", latestAt)",
     replace: ")",
     test: {

@@ -6,11 +6,11 @@ import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { onTestFinished } from "vitest"
 import * as MemoryShares from "../../src/base/MemoryShares.js"
-import * as HeapLimit from "../../src/live/memory/HeapLimit.js"
 import { defaults } from "../../src/node/Timeouts.js"
 import type { SyncMode } from "../../src/raft/Configuration.js"
 import { NEWEST } from "../../src/raft/FeatureLevel.js"
 import type { Limits } from "../../src/raft/Limits.js"
+import { nodeLimits } from "../../src/raft/Limits.js"
 import { Host } from "../../src/sim/cluster/Host.js"
 import * as NextEvent from "../../src/sim/cluster/NextEvent.js"
 import * as Chooser from "../../src/sim/engine/Chooser.js"
@@ -46,7 +46,7 @@ const scenarioOf = (options: typeof standard) => {
     ...defaults,
     nodes,
     electionTimeoutMillis,
-    limits: { ...HeapLimit.limits(MemoryShares.ample), ...limits },
+    limits: { ...nodeLimits(MemoryShares.ample), ...limits },
     ...options.sync === "everysec" ? { sync: options.sync } : {},
     segmentLimitBytes: 4 << 20,
     snapshotBlockBytes: 1 << 20,

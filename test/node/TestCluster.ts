@@ -87,7 +87,7 @@ export const make = (
     const fork = yield* FiberSet.makeRuntime()
     const restMillis = new Map<string, number>()
 
-    const readBytes = limits.tailBytes ?? Infinity
+    const readBytes = limits.tailBytes
 
     const start = (id: string) =>
       Effect.gen(function*() {

@@ -60,7 +60,9 @@ describe("the window of a follower", () => {
     after(state, propose(...Array.from({ length: 50 }, (_, at) => 200 + at)))
       .progress[peer]!.inflight.length
 
-  it("is fixed by default", () => equal(burst(write(leading(small), 30)), 2))
+  it("keeps its first size if `windowsBytes` has no room for more", () => {
+    equal(burst(write(leading({ ...small, windowsBytes: 1 }), 30)), 2)
+  })
 
   it("is empty again when the follower has got a snapshot in place of its appends", () => {
     const behind = write(leading({ ...small, trailingEntries: 0 }), 5)
@@ -116,7 +118,8 @@ describe("a newer snapshot", () => {
     snapshotBytes: ENTRY_BYTES,
     inflightAppends: 1,
     chunkBytes: 4,
-    inflightChunkBytes: 4
+    inflightChunkBytes: 4,
+    windowsBytes: 4
   }
   /** Has room for 32 entries, or for an older snapshot and 22. */
   const retaining = { ...plain, retentionFactor: 3 }
@@ -237,14 +240,12 @@ describe("a newer snapshot", () => {
 
 describe("rounds of reads", () => {
   /** A leader whose first round has taken so many ticks. */
-  const measured = (ticks: number, limits: Partial<Limits> = { roundsPerTick: 2 }) =>
-    answers(after(leading(limits), read(1), tick(ticks)), "n2")
+  const measured = (ticks: number) =>
+    answers(after(leading({ roundsPerTick: 2 }), read(1), tick(ticks)), "n2")
 
   const underWay = (state: State) => after(state, read(2), read(3), read(4)).rounds.length
 
-  it("do not overlap by default, or while they are fast", () => {
-    equal([underWay(measured(1, {})), underWay(measured(0))], [1, 1])
-  })
+  it("do not overlap while they are fast", () => equal(underWay(measured(0)), 1))
 
   it("overlap after a slow one, up to a number in each tick", () => {
     const state = after(measured(1), read(2), read(3), read(4))

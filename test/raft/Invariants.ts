@@ -42,7 +42,7 @@ const checkNothingRegresses = (before: State, after: State): void => {
 const checkWrites = (state: State): void => {
   const { config: { limits }, deferred, log, persistedSeq, seq, stable, writes } = state
   // A merged write has the number of its later part.
-  const mostStep = limits.aheadBytes === undefined ? 1 : Infinity
+  const mostStep = limits.aheadBytes === 0 ? 1 : Infinity
   const steps = writes.map((write, i) => write.seq - (writes[i - 1]?.seq ?? persistedSeq))
   insist(steps.every((step) => step >= 1 && step <= mostStep), "writes are in order")
   insist((writes.at(-1)?.seq ?? persistedSeq) === seq, "the last write is awaited")
@@ -74,6 +74,8 @@ const checkLeader = (state: State): void => {
     insist(Object.hasOwn(progress, peer), `no progress of ${peer}, which parts`)
     insist(!Configurations.isMember(state.configuration, peer), `${peer} parts`)
   }
+  const { inflightAppends, inflightBytes, windowsBytes } = config.limits
+  const mostAppends = Math.ceil(Math.max(1, windowsBytes / inflightBytes) * inflightAppends)
   for (const known of Object.values(progress)) {
     const { inflight, match, mode, next, stream } = known
     insist((mode === "Snapshot") === (stream !== undefined), "a stream has its mode", known)
@@ -83,7 +85,7 @@ const checkLeader = (state: State): void => {
     }
     insist(match < next, "match < next", known)
     insist(next <= log.last + 1, "next <= last + 1", known)
-    insist(inflight.length <= config.limits.inflightAppends, "the window is bounded", known)
+    insist(inflight.length <= mostAppends, "the window is bounded", known)
     insist(isAscending([match, ...inflight.map(({ last }) => last), next]), "in flight", known)
     insist(mode === "Replicate" || inflight.length === 0, "a probe travels alone", known)
   }

@@ -35,6 +35,9 @@ const limits = { ...defaultLimits, tailBytes: 70 }
 
 const asks = (reader: string, from: number) => ({ _tag: "ReadEntries", reader, from })
 
+/** A read for a follower takes a quarter of its window, and there are two followers. */
+const asksForFollower = { ...asks("n3", 2), wantedBytes: limits.windowsBytes / 2 / 4 }
+
 const got = (reader: string, entries: ReadonlyArray<Entry>): Event => ({
   _tag: "EntriesRead",
   reader,
@@ -113,18 +116,18 @@ describe("a leader with a follower that is behind", () => {
   const sent = send("n3", append(1, id(1, 1), commands(2, 1, 1, 1, 1), 5))
   const [reading, actions] = behind(limits)
 
-  it("asks for no read unless `tailBytes` is set", () => {
+  it("asks for no read with the default `tailBytes`", () => {
     expect(behind(defaultLimits)[1]).toEqual([sent])
   })
 
   it("sends it the entries from the disk", () => {
-    expect(actions).toEqual([asks("n3", 2)])
+    expect(actions).toEqual([asksForFollower])
     expect(actionsOf(reading, got("n3", commands(2, 1, 1, 1, 1)))).toEqual([sent])
   })
 
   it("takes no snapshot for an unreadable entry that none could cover", () => {
     expect(actionsOf(reading, { _tag: "EntriesNotRead", reader: "n3", from: 6 }))
-      .toEqual([asks("n3", 2)])
+      .toEqual([asksForFollower])
   })
 
   it("drops unreadable entries that its snapshot covers already", () => {
@@ -140,8 +143,8 @@ describe("a leader with a follower that is behind", () => {
   it("reads them again after a while, if no snapshot has replaced them", () => {
     const [failed] = run(reading, { _tag: "EntriesNotRead", reader: "n3", from: 2 })
     const actionsAt = (now: number) => actionsOf({ ...failed, now }, propose(6))
-    expect(actionsAt(failed.now + 1)).not.toContainEqual(asks("n3", 2))
-    expect(actionsAt(failed.now + 1_000)).toContainEqual(asks("n3", 2))
+    expect(actionsAt(failed.now + 1)).not.toContainEqual(asksForFollower)
+    expect(actionsAt(failed.now + 1_000)).toContainEqual(asksForFollower)
   })
 
   it("sends it a new snapshot if they cannot be read", () => {

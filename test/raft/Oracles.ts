@@ -40,7 +40,8 @@ const textOf = (entry: Entry | undefined): string | undefined =>
 const checkBound = ({ config: { limits }, writes }: Shell): void => {
   const earlier = writes.slice(0, -1).flatMap(({ append }) => append)
   const bytes = earlier.reduce((sum, entry) => sum + Entries.sizeBytes(entry), 0)
-  const boundBytes = (limits.aheadBytes ?? Infinity) + limits.inflightBytes
+  const boundBytes = (limits.aheadBytes || Infinity) +
+    Math.max(limits.inflightBytes, limits.windowsBytes)
   insist(bytes < boundBytes, "what waits for a follower's disk is bounded", bytes)
 }
 
@@ -197,7 +198,7 @@ export class Oracles {
         "what is applied is committed",
         entry
       )
-      if (config.limits.aheadBytes !== undefined) return
+      if (config.limits.aheadBytes > 0) return
       insist(termIn(disk, entry.index) === entry.term, "what is applied is durable here", entry)
     })
   }
@@ -235,7 +236,7 @@ export class Oracles {
       case "AppendRejected":
       case "HeartbeatResponse": {
         const { term } = disk.hardState
-        const mayPass = config.limits.aheadBytes !== undefined && term < message.term &&
+        const mayPass = config.limits.aheadBytes > 0 && term < message.term &&
           this.#leaders.get(message.term) === to
         return insist(term === message.term || mayPass, "the term is durable", message)
       }

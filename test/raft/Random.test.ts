@@ -29,6 +29,7 @@ const tight = {
   trailingEntries: 1,
   chunkBytes: 1,
   inflightChunkBytes: 2,
+  windowsBytes: 100,
   narrowRoundTicks: 2,
   clockDriftPercent: 25
 }

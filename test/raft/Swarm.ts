@@ -26,6 +26,7 @@ const drawOtherLimits = (dice: Dice): Limits =>
     inflightBytes: dice.between(1, 400),
     uncommittedBytes: dice.between(1, 1000),
     applyBytes: dice.between(1, 150),
+    windowsBytes: dice.between(1, 800),
     narrowRoundTicks: 2,
     clockDriftPercent: 25
   }

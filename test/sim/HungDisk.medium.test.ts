@@ -1,6 +1,5 @@
 /** Scripted runs in which the disk of n2 hangs, for cases that few seeds reach. */
 import { expect, it } from "vitest"
-import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
 import { defaultLimits } from "../../src/raft/Limits.js"
 import type { Limits } from "../../src/raft/Limits.js"
 import type { Fault, Scenario } from "../../src/sim/faults/Scenario.js"
@@ -8,7 +7,7 @@ import * as Simulation from "../../src/sim/Simulation.js"
 import { fault, operation, scenario, set } from "./Scenarios.js"
 
 const HUNG = 1
-const SMALL = { aheadBytes: 4_000, inflightBytes: 2_000 }
+const SMALL = { aheadBytes: 4_000, inflightBytes: 2_000, windowsBytes: 2_000 }
 
 const transfer = (atMillis: number, to: number | "chosen"): Fault =>
   fault(atMillis, atMillis + 1, { _tag: "Transfer", node: "leader", to })
@@ -75,11 +74,9 @@ it("is not chosen as the successor for answering first", () => {
 it.each([["keeps", 1_000_000, false], ["beyond its bound, ends", 1, true]])(
   "%s its Redis connections",
   (_, aheadBytes, isEnded) => {
-    const start = { featureLevel: FeatureLevel.NEWEST, electionTimeoutMillis: 300 }
-    const marks = marksOf([], { aheadBytes, inflightBytes: 2_000 }, {
+    const marks = marksOf([], { ...SMALL, aheadBytes }, {
       application: "redis",
       redisClients: 4,
-      starts: [[start], [start], [start]],
       safetyMicros: 12_000_000
     })
     expect(marks.includes("connection ended for a hung disk")).toBe(isEnded)

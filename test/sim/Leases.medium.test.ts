@@ -10,9 +10,9 @@ import * as Scenarios from "./Scenarios.js"
 const SHORT_MILLIS = 300
 const LONG_MILLIS = 3_000
 
-const start = (electionTimeoutMillis: number, featureLevel = FeatureLevel.NEWEST): Start => ({
+const start = (electionTimeoutMillis: number): Start => ({
   electionTimeoutMillis,
-  featureLevel
+  featureLevel: FeatureLevel.NEWEST
 })
 
 /**
@@ -54,12 +54,5 @@ describe("a lease", () => {
     const { marks, violation } = cutOff(start(LONG_MILLIS), start(SHORT_MILLIS))
     assert.isUndefined(violation, violation?.message)
     assert.isAtLeast(marks["lease read served"] ?? 0, 1)
-  })
-
-  it("does not exist if the others' version does not report an election timeout", () => {
-    const older = start(SHORT_MILLIS, FeatureLevel.FIRST)
-    const { marks, violation } = cutOff(start(LONG_MILLIS), older)
-    assert.isUndefined(violation, violation?.message)
-    assert.isAtLeast(marks["lease read needed a heartbeat round"] ?? 0, 1)
   })
 })

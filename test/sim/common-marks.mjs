@@ -11,7 +11,7 @@ import { Simulation } from "../../dist/bundle/sim.js"
 const RUNS = 500
 const COMMON_RUNS = RUNS / 20
 
-// Reports also have the former names of marks, and the package does not export the list.
+// The package does not export the list of marks.
 const entryPoints = [join(import.meta.dirname, "../../src/sim/engine/Marks.ts")]
 const [{ text }] = buildSync({ entryPoints, write: false }).outputFiles
 const { required } = await import(`data:text/javascript,${encodeURIComponent(text)}`)

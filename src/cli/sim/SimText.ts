@@ -1,7 +1,6 @@
 /**
  * Formats the messages and numbers of `raftcache sim`.
  */
-import { isFormerName } from "../../sim/engine/Marks.js"
 import type { Summary } from "./SimSeed.js"
 import * as SimTally from "./SimTally.js"
 
@@ -66,9 +65,7 @@ export const summary = (
 ): string => {
   const { ackedWrites, events, failed, seeds, simulatedMicros } = tally
   const never = SimTally.missing(tally, required)
-  const marks = SimTally.marks(tally)
-    .filter(([mark]) => !isFormerName(mark))
-    .map(([mark, times]) => [mark, count(times)] as const)
+  const marks = SimTally.marks(tally).map(([mark, times]) => [mark, count(times)] as const)
   return [
     `${plural(seeds, "seed")}, ${failed === 0 ? "none" : count(failed)} failed, in ` +
     duration(wallMillis),

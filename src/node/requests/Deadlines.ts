@@ -57,7 +57,7 @@ export class Deadlines {
   isSuspended(state: State): boolean {
     const { isBusy, needsVerdict } = this.#applying
     // A follower that applies ahead of its disk gets its replies without that disk.
-    const needsDisk = state.role === "Leader" || state.config.limits.aheadBytes === undefined
+    const needsDisk = state.role === "Leader" || state.config.limits.aheadBytes === 0
     return isBusy && state.leader !== undefined &&
       (!needsDisk || state.now < DiskStall.leaderStalledAt(state)) &&
       (!needsVerdict || state.now < this.#provenAt + this.#timeoutTicks)

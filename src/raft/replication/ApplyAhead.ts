@@ -27,7 +27,7 @@ const LEAD_SHARE = 1 / 8
 
 /** Whether the leader may propose a batch although its own disk is still writing earlier ones. */
 export const mayPropose = (state: State): boolean => {
-  const { aheadBytes = 0, inflightBytes } = state.config.limits
+  const { aheadBytes, inflightBytes } = state.config.limits
   return Durability.pendingBytes(state) < Math.min(aheadBytes, LEAD_SHARE * inflightBytes) &&
     state.writes.every(({ last }) => last <= state.commit)
 }
@@ -37,8 +37,9 @@ export const mayPropose = (state: State): boolean => {
  * but each new connection and each new leader would send another.
  */
 export const isFull = (state: State): boolean => {
-  const { aheadBytes = Infinity, inflightBytes, windowsBytes = 0 } = state.config.limits
-  return Durability.pendingBytes(state) >= aheadBytes + Math.max(inflightBytes, windowsBytes)
+  const { aheadBytes, inflightBytes, windowsBytes } = state.config.limits
+  return aheadBytes > 0 &&
+    Durability.pendingBytes(state) >= aheadBytes + Math.max(inflightBytes, windowsBytes)
 }
 
 /** Sends a receipt for an append if the others commit without this follower, and it has room. */
@@ -47,7 +48,7 @@ export const askForMore = (step: Step, leader: NodeId, { commit, entries }: Appe
   if (commit <= stable || now < (writes[0]?.since ?? Infinity) + LATE_TICKS) return
   // A leader of 0.10.0 would take other receipts for progress, and prolong a transfer to this node.
   if (entries.length === 0 && commit <= verifiedTo) return
-  if (Durability.pendingBytes(next) >= (config.limits.aheadBytes ?? 0)) return
+  if (Durability.pendingBytes(next) >= config.limits.aheadBytes) return
   Congestion.sendReceipt(step, leader)
 }
 
@@ -60,7 +61,7 @@ export const openWindow = (step: Step, from: NodeId, { verifiedTo }: HeartbeatRe
   const { next } = step
   const progress = next.progress[from]!
   const { inflight, inflightBytes, intake, mode, passedBytes = 0 } = progress
-  if (passedBytes >= (next.config.limits.aheadBytes ?? 0)) return
+  if (passedBytes >= next.config.limits.aheadBytes) return
   if (mode === "Probe" && verifiedTo === progress.next - 1) {
     // The probe has matched, but its acceptance waits for the disk.
     Steps.setProgress(next, from, Progresses.replicate(progress, progress.next))

@@ -28,9 +28,8 @@ export interface Intake {
 
 export const NO_INTAKE: Intake = { totalBytes: 0, at: -Infinity, bytes: 0, earlierBytes: 0 }
 
-/** Returns `intake` as of now, with `bytes` more. Nothing is counted while windows are fixed. */
+/** Returns `intake` as of now, with `bytes` more. */
 export const acknowledged = ({ config, now }: State, intake: Intake, bytes: number): Intake => {
-  if (config.limits.windowsBytes === undefined) return intake
   const ticks = Math.min(config.electionTimeoutTicks, PERIOD_LIMIT_TICKS)
   const periods = Math.floor(now / ticks) - Math.floor(intake.at / ticks)
   return {
@@ -43,7 +42,7 @@ export const acknowledged = ({ config, now }: State, intake: Intake, bytes: numb
 
 /** The size up to which the window of each follower may grow. */
 export const shareBytes = ({ config, progress }: State): number =>
-  (config.limits.windowsBytes ?? 0) / Object.keys(progress).length
+  config.limits.windowsBytes / Object.keys(progress).length
 
 /** Whether committed entries have not even been sent to the follower. */
 export const isBehind = ({ commit }: State, { next, stream }: Progress): boolean =>

@@ -42,7 +42,7 @@ const PROPORTIONAL_FROM = 8
 /** The number of entries that causes a snapshot. A log in memory must not grow with the store. */
 export const dueEntries = ({ config: { limits }, snapshots: { latest } }: State): number => {
   const times = latest.sizeBytes / (PROPORTIONAL_FROM * limits.snapshotBytes)
-  return limits.snapshotEntries * (limits.tailBytes === undefined ? 1 : Math.max(1, times))
+  return limits.snapshotEntries * (limits.tailBytes === Infinity ? 1 : Math.max(1, times))
 }
 
 const change = (next: Draft, fields: Partial<Snapshotting>): void => {

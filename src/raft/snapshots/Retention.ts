@@ -28,7 +28,7 @@ export interface Retained {
 
 /** What a node may have kept before its restart. No follower needs it any more. */
 export const recovered = (limits: Limits, log: Log.Log, latest: Snapshot): Retained | undefined => {
-  if (limits.retentionFactor === undefined) return undefined
+  if (limits.retentionFactor === 0) return undefined
   const logBytes = Log.rangeBytes(log, log.base.index + 1, latest.id.index)
   const isTrailing = logBytes <= limits.trailingBytes
   return isTrailing ? undefined : { after: log.base.index, logBytes, snapshots: [] }
@@ -62,7 +62,7 @@ const fits = (state: State, { logBytes, snapshots }: Retained): boolean => {
   const { retentionFactor, snapshotBytes } = state.config.limits
   const { latest, logBytesSince = 0 } = state.snapshots
   const bytes = snapshots.reduce((sum, { sizeBytes }) => sum + sizeBytes, logBytes + logBytesSince)
-  return retentionFactor !== undefined &&
+  return retentionFactor > 0 &&
     bytes <= retentionFactor * latest.sizeBytes + LOG_SHARE.ofSnapshotBytes * snapshotBytes
 }
 

@@ -253,12 +253,8 @@ export class Host {
     })
   }
 
-  /**
-   * Upgrades the node to the newest version of the program, if the scenario specifies versions
-   * (`starts`).
-   */
+  /** Upgrades the node to the newest version of the program. */
   upgrade(): void {
-    if (this.#world.scenario.starts?.[this.number] === undefined) return
     this.#isUpgraded = true
     if ((this.#nodeProcess?.start.featureLevel ?? FeatureLevel.NEWEST) === FeatureLevel.NEWEST) {
       return

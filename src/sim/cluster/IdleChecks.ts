@@ -1,6 +1,9 @@
 /** Checks that idle nodes hold no data of requests that have been answered. */
+import * as Command from "../../contract/Command.js"
+import * as Log from "../../raft/Log.js"
 import * as LogCompaction from "../../raft/snapshots/LogCompaction.js"
 import type { State } from "../../raft/State.js"
+import * as Proposal from "../../wire/Proposal.js"
 import type { World } from "../engine/World.js"
 import type { Oracles } from "../oracles/Oracles.js"
 import type { Host } from "./Host.js"
@@ -43,9 +46,18 @@ export const isDue = ({ node, replica }: Host, withinMillis: number): boolean =>
     )
 }
 
-/** Whether the log's time is ahead of this node's, so that a leader may set it back. */
-export const isTimeAhead = ({ node, replica }: Host): boolean =>
-  (replica?.machine.store?.timeMillis ?? 0) > node!.status().nowMillis!
+/** The index of the last `ResetTime` in the leader's log, whether or not it is committed. */
+export const lastTimeReset = ({ hosts, oracles }: Parts, leader: number): number | undefined => {
+  if (hosts[leader]!.replica?.machine.store === undefined) return undefined
+  const { commit, log } = oracles.stateOf(leader)!
+  const uncommitted = Log.slice(log, Math.max(commit, log.unloaded) + 1, log.last, Infinity)
+    .map((entry) => ({
+      index: entry.index,
+      command: entry.kind === "Command" ? Proposal.decode(entry.bytes)?.command : undefined
+    }))
+  return [...oracles.committed, ...uncommitted]
+    .findLast(({ command }) => command && Command.decode(command)?._tag === "ResetTime")?.index
+}
 
 const requestsLeft = (state: State): ReadonlyArray<string> => {
   const { change, confirmedReads, deferred, forwardedReads, proposals, reads, writes } = state

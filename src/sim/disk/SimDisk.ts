@@ -355,7 +355,6 @@ export class SimDisk {
     return this.#idleFromMicros - nowMicros
   }
 
-  /** Latency of a read. It is 0 for replay files before version 4, which do not specify it. */
   #readMicros(): number {
     const { read } = this.#world.scenario.disk
     if (read === undefined) return 0

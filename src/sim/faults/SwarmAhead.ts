@@ -1,25 +1,14 @@
 /**
- * Lets nodes apply committed entries before their own fsync (docs/adr/0056-apply-ahead.md). Some
- * runs only test a disk that hangs for long (oracles/HungDiskOracle.ts).
+ * Generates runs in which one disk hangs for long, while its node applies committed entries ahead
+ * of it (docs/adr/0056-apply-ahead.md, oracles/HungDiskOracle.ts).
  */
 import * as Command from "../../contract/Command.js"
-import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { defaultLimits } from "../../raft/Limits.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.js"
 import { range } from "./SwarmFamily.js"
 import * as SwarmLeases from "./SwarmLeases.js"
-
-/** In the other runs nodes wait for their disks, like programs on the core alone. */
-const RUNS_PER_MILLE = 800
-
-/** Room for a few entries, for some dozens, and for all entries of a run. */
-const AHEAD_BYTES = [300, 4_000, 1_000_000] as const
-
-export const allow = (dice: Dice, scenario: Scenario): Scenario =>
-  scenario.isHungDiskTest === undefined && dice.chance(RUNS_PER_MILLE)
-    ? { ...scenario, limits: { ...scenario.limits, aheadBytes: dice.oneOf(AHEAD_BYTES) } }
-    : scenario
+import * as SwarmLimits from "./SwarmLimits.js"
 
 export const NODES_LEAST = 3
 
@@ -37,7 +26,6 @@ const LARGE_VALUE_BYTES = 1_000
 /** Turns a run of the cache into episodes in which one disk hangs, with or without writes. */
 export const tune = (dice: Dice, drawn: Scenario): Scenario => {
   const quiet = SwarmLeases.quiet(dice, drawn)
-  const { electionTimeoutMillis } = TIMEOUTS
   const starts = range(EPISODES).map((at) => EPISODE.first + at * EPISODE.end)
   const writes = starts.flatMap((start) => dice.chance(250) ? [] : writesFrom(dice, drawn, start))
   return {
@@ -47,16 +35,13 @@ export const tune = (dice: Dice, drawn: Scenario): Scenario => {
     granularityMicros: 1,
     windowMicros: 0,
     limits: {
-      ...defaultLimits,
+      ...SwarmLimits.draw(drawn.seed),
       aheadBytes: dice.oneOf([4_000, 1_000_000, 1_000_000]),
       inflightAppends: dice.oneOf([2, 8]),
       inflightBytes: dice.oneOf([2_000, defaultLimits.inflightBytes]),
       snapshotEntries: dice.oneOf([30, defaultLimits.snapshotEntries])
     },
     network: { ...quiet.network, isUnordered: false, tellsUnreachable: true },
-    starts: range(drawn.nodes).map(() => [
-      { featureLevel: FeatureLevel.NEWEST, electionTimeoutMillis }
-    ]),
     safetyMicros: (EPISODE.first + EPISODES * EPISODE.end) * TIMEOUT_MICROS,
     faults: starts.flatMap((start) => faultsFrom(dice, drawn, start)),
     operations: writes.map((each, at) => ({ ...each, id: at + 1, client: at + 1 }))

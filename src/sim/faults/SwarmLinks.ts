@@ -1,12 +1,12 @@
 /** Generates runs whose links have a rate (network/Wire.ts). */
 import * as Command from "../../contract/Command.js"
-import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import { defaultLimits } from "../../raft/Limits.js"
 import type { Request } from "../Application.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, Link, Operation, Scenario } from "./Scenario.js"
 import { between, range } from "./SwarmFamily.js"
 import * as SwarmLeases from "./SwarmLeases.js"
+import * as SwarmLimits from "./SwarmLimits.js"
 
 export const NODES_LEAST = 3
 
@@ -66,7 +66,6 @@ export const tune = (dice: Dice, drawn: Scenario): Scenario => {
   const times = range(BURSTS).map((burst) => FIRST_BURST_MICROS + burst * GAP_MICROS)
   const requests = times.flatMap((atMicros) => burstAt(dice, atMicros, nodes, rate))
   const quiet = SwarmLeases.quiet(dice, drawn)
-  const { electionTimeoutMillis } = TIMEOUTS
   return {
     ...quiet,
     ...TIMEOUTS,
@@ -75,8 +74,8 @@ export const tune = (dice: Dice, drawn: Scenario): Scenario => {
     windowMicros: 0,
     snapshotBlockBytes: defaultLimits.chunkBytes,
     limits: {
-      ...defaultLimits,
-      ...dice.chance(300) && { snapshotEntries: 8, trailingEntries: 0, retentionFactor: 3 },
+      ...SwarmLimits.draw(drawn.seed),
+      ...dice.chance(300) && { snapshotEntries: 8, trailingEntries: 0 },
       appendBytes: dice.oneOf([rate / 20, defaultLimits.appendBytes]),
       inflightBytes: dice.oneOf([rate / 2, defaultLimits.inflightBytes])
     },
@@ -87,7 +86,6 @@ export const tune = (dice: Dice, drawn: Scenario): Scenario => {
       tellsUnreachable: true,
       bytesPerSecond: dice.oneOf([1, 3]) * rate
     },
-    starts: range(nodes).map(() => [{ featureLevel: FeatureLevel.NEWEST, electionTimeoutMillis }]),
     safetyMicros: FIRST_BURST_MICROS + BURSTS * GAP_MICROS,
     faults: times.flatMap((at) => faultsAt(dice, at, nodes, rate, isTangled)).sort(byTime),
     operations: requests.map((each, at) => ({ ...each, id: at + 1, client: at + 1 }))

@@ -80,8 +80,6 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     ...scenario,
     application: "redis",
     redisClients,
-    hasTtlReads: true,
-    hasIdleWrites: true,
     safetyMicros: safetyMicros + (long[0]?.forMicros ?? 0),
     faults: [...faults, ...added, ...long].sort((one, other) => one.atMicros - other.atMicros)
   })

@@ -3,8 +3,7 @@
  * second, and messages wait for it in the order in which they were sent. As in live/tcp/TcpLink.ts,
  * a full queue drops its oldest messages, and a short queue waits for a peer that is down.
  *
- * A wire makes no random choices, and causes no events while it has no rate. So replay files
- * without rates keep their meaning.
+ * A wire makes no random choices, and causes no events while it has no rate.
  */
 import * as MemoryShares from "../../base/MemoryShares.js"
 import { Queue } from "../../base/Queue.js"

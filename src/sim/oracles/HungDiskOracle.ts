@@ -22,7 +22,7 @@ const QUICK_MICROS = 1_000
 /** A program may have adjusted a drawn scenario, so that more is slow than one disk at a time. */
 const applies = (scenario: Scenario): boolean => {
   const { disk, electionTimeoutMillis, faults, isHungDiskTest, limits, network } = scenario
-  return isHungDiskTest === true && limits.aheadBytes !== undefined &&
+  return isHungDiskTest === true && limits.aheadBytes > 0 &&
     network.dropPerMille + network.reorderPerMille + disk.stallPerMille === 0 &&
     (network.bytesPerSecond ?? disk.bytesPerSecond ?? scenario.applyMicros) === undefined &&
     [network.delay, disk.sync].every((each) =>
@@ -95,7 +95,7 @@ export class HungDiskOracle {
     if (next === undefined) return
     const stored = this.#commits[Math.min(applied, this.#durable[node]!.entries.length)]!
     // Beyond its limit a node may wait. It gets time to catch up after that, as after a start.
-    if (next.totalBytes - stored.totalBytes >= limits.aheadBytes!) {
+    if (next.totalBytes - stored.totalBytes >= limits.aheadBytes) {
       this.#excusedMicros[node] = this.#world.nowMicros
     }
     if (!this.#isOver(Math.max(next.atMicros, this.#excusedMicros[node]!), APPLY_TIMEOUTS)) return

@@ -51,7 +51,7 @@ export class RedisClient {
     this.#parts = parts
     this.transcript = {
       name: parts.name,
-      habits: RedisRequests.drawHabits(parts.dice, parts.world.scenario.hasIdleWrites === true),
+      habits: RedisRequests.drawHabits(parts.dice),
       calls: [],
       pushes: [],
       hasMetSnapshot: false
@@ -96,12 +96,10 @@ export class RedisClient {
   #work(gapMicros: number, unansweredLimit: number): void {
     const { dice, nextTag, world } = this.#parts
     const { calls, habits } = this.transcript
-    const hasTtlReads = world.scenario.hasTtlReads === true
     this.#after(dice.exponential(gapMicros), () => {
       if (this.#state !== "Sending") return
       const nowMillis = EPOCH_MILLIS + Math.floor(world.nowMicros / 1_000)
-      const draw = () =>
-        RedisRequests.draw({ dice, habits, hasTtlReads, nowMillis, tag: nextTag() })
+      const draw = () => RedisRequests.draw({ dice, habits, nowMillis, tag: nextTag() })
       if (calls.length - this.#answered <= unansweredLimit) {
         this.#send(Array.from({ length: dice.oneOf(PIPELINE_LENGTHS) }, draw).flat())
         if (world.scenario.disk.bytesPerSecond !== undefined && dice.chance(BULK_PER_MILLE)) {

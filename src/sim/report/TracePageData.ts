@@ -2,7 +2,6 @@
  * Converts the report of a simulated run to the data that is embedded in its trace page
  * (TracePage.ts).
  */
-import { isFormerName } from "../engine/Marks.js"
 import { nodeId } from "../faults/Scenario.js"
 import * as EventRows from "./page/EventRows.js"
 import type { PageData } from "./page/PageData.js"
@@ -34,7 +33,7 @@ export const encode = (report: Report, texts: { title: string; command: string }
     ...texts,
     ackedReads,
     ackedWrites,
-    marks: Object.fromEntries(Object.entries(marks).filter(([mark]) => !isFormerName(mark))),
+    marks,
     scenario,
     simulatedMicros,
     traceHash,

@@ -34,7 +34,14 @@ export const scenarioOf = (seed: number, nodes = 3): Scenario => ({
     trailingBytes: 2_048,
     chunkBytes: 512,
     inflightChunkBytes: 1_024,
-    clockDriftPercent: 25
+    clockDriftPercent: 25,
+    tailBytes: Infinity,
+    windowsBytes: 4_096,
+    retentionFactor: 3,
+    roundsPerTick: 4,
+    narrowRoundTicks: 5,
+    leaseIdleTimeouts: 30,
+    aheadBytes: 300
   },
   segmentLimitBytes: 65_536,
   snapshotBlockBytes: 1_024,

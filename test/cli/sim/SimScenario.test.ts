@@ -13,7 +13,9 @@ seed 42: 3 nodes
   timeouts   election 300 ms, heartbeat 50 ms, request 1000 ms
   limits     appendBytes 1,024, inflightAppends 4, inflightBytes 4,096, uncommittedBytes 8,192, \
 applyBytes 2,048, snapshotEntries 10, snapshotBytes 4,096, trailingEntries 5, trailingBytes 2,048, \
-chunkBytes 512, inflightChunkBytes 1,024, clockDriftPercent 25, segmentBytes 65,536
+chunkBytes 512, inflightChunkBytes 1,024, clockDriftPercent 25, tailBytes ∞, windowsBytes 4,096, \
+retentionFactor 3, roundsPerTick 4, narrowRoundTicks 5, leaseIdleTimeouts 30, aheadBytes 300, \
+segmentBytes 65,536
   network    delay 1 ms+500 us, 1.5% lost, reports unreachable nodes
   disk       write 1 ms+500 us, sync 1 ms+500 us, a power cut keeps random sectors of the \
 unsynced data

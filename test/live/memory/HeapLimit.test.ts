@@ -24,13 +24,6 @@ describe("the heap size of a process", () => {
     assert.approximately(oldMib(256 + 3), 246, 10)
   })
 
-  it("bounds the log by its share, also without a disk", () => {
-    const shares = { ...HeapLimit.shares(), logBytes: MIB }
-    assert.strictEqual(HeapLimit.limits(shares).tailBytes, MIB)
-    const { snapshotBytes, tailBytes, trailingBytes } = HeapLimit.limits(shares, false)
-    assert.deepStrictEqual([snapshotBytes + trailingBytes, tailBytes], [MIB, undefined])
-  })
-
   it("limits the memory for keys, less what else the heap contains", () => {
     const most = HeapLimit.keysLimit(256 * MIB, 0)
     assert.isAbove(most, 200 * MIB)

@@ -52,6 +52,9 @@ const leased = run(leader(), tick(2), receive("n2", heartbeatResponse(1, 1, 1)))
 const served = [reply(9, { _tag: "Readable", index: 1 })]
 const asksAround = (round: number) => sendAll(heartbeat(1, round, 1))
 
+/** After a fast round, only n2 is asked, which made the majority. */
+const asksMajority = (round: number) => asksAround(round).slice(0, 1)
+
 describe("a lease", () => {
   it("serves a read without contacting other nodes", () => {
     equal(actionsOf(leased, leaseRead(9)), served)
@@ -73,7 +76,7 @@ describe("a lease", () => {
   })
 
   it("is not used for linearizable reads", () => {
-    equal(actionsOf(leased, { _tag: "Read", ref: 9, mode: "linearizable" }), asksAround(2))
+    equal(actionsOf(leased, { _tag: "Read", ref: 9, mode: "linearizable" }), asksMajority(2))
   })
 
   it("ends by the leader's own ticks, after which a read needs a heartbeat round", () => {
@@ -122,7 +125,7 @@ describe("a lease", () => {
         receive("n2", heartbeatResponse(1, 1, 1))
       )
       assert.isFalse(LeaderLease.isHeld(state))
-      equal(actionsOf(state, leaseRead(9)), asksAround(2))
+      equal(actionsOf(state, leaseRead(9)), asksMajority(2))
     }
   })
 

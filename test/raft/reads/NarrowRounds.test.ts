@@ -42,8 +42,8 @@ const asked = (state: State, event = read(9)) =>
   )
 
 describe("a round for reads", () => {
-  it("goes to all followers by default", () => {
-    expect(asked(answered(leading({}), "n3", "n2"))).toEqual(["n2", "n3"])
+  it("goes to all followers if `narrowRoundTicks` is 0", () => {
+    expect(asked(answered(leading({ narrowRoundTicks: 0 }), "n3", "n2"))).toEqual(["n2", "n3"])
   })
 
   it("goes only to the followers that made the last majority", () => {

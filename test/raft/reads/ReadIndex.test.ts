@@ -72,8 +72,8 @@ describe("a leader's read", () => {
     const [state, actions] = run(leader(), read(7), read(8), read(9))
     equal(actions, [])
     const [next, answered] = run(state, receive("n2", heartbeatResponse(1, 1, 1)))
-    equal(answered, [readable(7, 1), ...sendAll(heartbeat(1, 2, 1))])
-    equal(actionsOf(next, receive("n3", heartbeatResponse(1, 2, 1))), [
+    equal(answered, [readable(7, 1), send("n2", heartbeat(1, 2, 1))])
+    equal(actionsOf(next, receive("n2", heartbeatResponse(1, 2, 1))), [
       readable(8, 1),
       readable(9, 1)
     ])

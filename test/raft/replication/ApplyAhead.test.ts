@@ -1,5 +1,4 @@
 /** A node that applies committed entries before its own fsync (`Limits.aheadBytes`). */
-import { Struct } from "effect"
 import { describe, expect, it } from "vitest"
 import type { Action } from "../../../src/raft/Action.js"
 import * as Durability from "../../../src/raft/Durability.js"
@@ -44,6 +43,7 @@ const limits = {
   ...defaultLimits,
   aheadBytes: 3 * ENTRY_BYTES,
   inflightBytes: 2 * ENTRY_BYTES,
+  windowsBytes: 2 * ENTRY_BYTES,
   appendBytes: ENTRY_BYTES
 }
 
@@ -157,7 +157,7 @@ describe("the leader of a follower whose disk hangs", () => {
   it("sends more for a receipt, but counts no entry as stored", () => {
     const [state, actions] = run(waiting(11), receive("n3", receipt(3)))
     expect([entriesTo("n3", actions), state.progress["n3"]!.match]).toEqual([[4, 5], 1])
-    const unlimited = Struct.omit(limits, "aheadBytes")
+    const unlimited = { ...limits, aheadBytes: 0 }
     expect(sent(actionsOf(waiting(11, unlimited), receive("n3", receipt(3))))).toEqual([])
   })
 

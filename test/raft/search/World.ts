@@ -131,7 +131,7 @@ export function* departures(all: Machines, world: World, end: number): Generator
       event._tag === "Receive" && isCut(event.from, to) ? "Lost" : undefined
     yield fault(name, fate)
     const refusals = machines.flatMap(({ state: { config: { id, limits }, leader } }) =>
-      limits.leaseIdleTimeouts !== undefined && leader !== undefined && leader !== id &&
+      limits.leaseIdleTimeouts < Infinity && leader !== undefined && leader !== id &&
         isCut(id, leader)
         ? [all.input(id, { _tag: "PeerRefused", peer: leader })]
         : []
@@ -188,7 +188,7 @@ export function* departures(all: Machines, world: World, end: number): Generator
         ...world,
         queue: [unreachable, ...queue]
       })
-      if (limits.leaseIdleTimeouts === undefined) return
+      if (limits.leaseIdleTimeouts === Infinity) return
       const refused = all.input(to, { _tag: "PeerRefused", peer: leader })
       yield told("the leader refuses it", { ...world, queue: [refused, ...queue] })
     }

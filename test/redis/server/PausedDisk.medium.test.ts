@@ -12,7 +12,12 @@ import { elapse, until } from "../../node/TestCluster.js"
 import { serve } from "../ClusterServer.js"
 
 const BOUND_BYTES = 20_000
-const LIMITS = { ...defaultLimits, aheadBytes: BOUND_BYTES, inflightBytes: BOUND_BYTES }
+const LIMITS = {
+  ...defaultLimits,
+  aheadBytes: BOUND_BYTES,
+  inflightBytes: BOUND_BYTES,
+  windowsBytes: BOUND_BYTES
+}
 
 /** Longer than a request timeout, and than the time after which clients are sent away. */
 const PAUSE_SECONDS = 7

@@ -42,8 +42,7 @@ it.each([
   ["the throughput of disks", Scenarios.disk({ bytesPerSecond: 100_000 })],
   ["that nodes dial again", Scenarios.network({ dialsAgain: true })],
   ["the first window of admission", { bounds: { firstWindowBytes: 2_000 } }]
-])("a replay file of version 13 keeps %s", (_, changes) => {
+])("a replay file keeps %s", (_, changes) => {
   const text = Replay.encode(Simulation.run(Scenarios.scenario({ nodes: 1, ...changes })))
-  expect(JSON.parse(text).version).toBe(13)
   expect(Either.getOrThrow(Replay.decode(text)).scenario).toMatchObject(changes)
 })

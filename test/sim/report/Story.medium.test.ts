@@ -21,6 +21,12 @@ const checkSize = (story: string): void => {
   for (const line of lines) assert.isAtMost(line.length, Story.COLUMNS_LIMIT, line)
 }
 
+/** The liveness phase may leave one of the three nodes down. */
+const checkStates = (story: string): void => {
+  const isState = (line: string) => /^n\d: (leader|follower|pre-candidate) .*in term/.test(line)
+  assert.isAtLeast(linesOf(story).filter(isState).length, 2)
+}
+
 /** Fails when the second of three nodes is down. */
 const secondIsDown: Application = promising((machines) => {
   const isDown = machines.has("n1") && machines.has("n3") && !machines.has("n2")
@@ -88,14 +94,14 @@ describe("a story", () => {
     const words = Story.describe(failed(application), application)
     checkSize(words)
     assert.include(words, "Invariant violated: right-answers (the state machine answers as its")
-    assert.notMatch(words, /n1: down/)
+    checkStates(words)
   })
 
   it("can describe a run without a violation", () => {
     const words = Story.describe(Simulation.run(scenario(), { application: counting }), counting)
     checkSize(words)
     assert.include(words, "\nNo invariant was violated.\n")
-    assert.match(words, /\nn1: (leader|follower|pre-candidate) .*in term/)
+    checkStates(words)
   })
 
   it("has an explanation for every invariant of the simulator", () => {

@@ -14,7 +14,6 @@ describe("a run of the application types", () => {
 
   it("is repeated by its replay file, which names the application", () => {
     const text = Replay.encode(report)
-    assert.include(text, `"version": 15`)
     const { decisions, scenario } = Either.getOrThrow(Replay.decode(text))
     assert.strictEqual(scenario.application, "types")
     assert.strictEqual(Simulation.run(scenario, { decisions }).traceHash, report.traceHash)

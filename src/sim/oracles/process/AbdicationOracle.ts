@@ -52,7 +52,7 @@ export const isReceipt = ({ after, event }: Stepped): boolean =>
   event.message.term === after.term && event.message.round === 0
 
 const isOutOfStep = ({ config, configuration }: State): boolean =>
-  config.limits.aheadBytes !== undefined && configuration.sync === "everysec"
+  config.limits.aheadBytes > 0 && configuration.sync === "everysec"
 
 export class AbdicationOracle implements StepOracle {
   readonly #world: World
@@ -110,7 +110,7 @@ export class AbdicationOracle implements StepOracle {
   /** A leader with `Limits.aheadBytes` queues writes, so each counts from the end of the last. */
   #persisted({ config, now, role }: State, seq: number): void {
     const rest = this.#writes.filter(({ number }) => number > seq)
-    const wasQueued = role === "Leader" && config.limits.aheadBytes !== undefined &&
+    const wasQueued = role === "Leader" && config.limits.aheadBytes > 0 &&
       rest.length > 0 && rest.length < this.#writes.length
     this.#writes = wasQueued ? rest.with(0, { ...rest[0]!, since: now }) : rest
   }

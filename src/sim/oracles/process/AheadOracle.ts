@@ -40,7 +40,7 @@ export class AheadOracle implements StepOracle {
 
   check(stepped: Stepped): void {
     const { actions, after, before, event } = stepped
-    if (after.config.limits.aheadBytes === undefined) return
+    if (after.config.limits.aheadBytes === 0) return
     if (event._tag === "Persisted") this.#writes = this.#writes.filter(({ seq }) => seq > event.seq)
     if (after.commit > before.commit) this.#earlierSeq = before.seq
     for (const action of actions) {
@@ -72,7 +72,7 @@ export class AheadOracle implements StepOracle {
   #checkRoom({ after: { config: { id, limits }, role }, event }: Stepped): void {
     const isLeader = role === "Leader"
     if (isLeader && event._tag !== "Propose") return
-    const { aheadBytes = 0, inflightBytes, windowsBytes = 0 } = limits
+    const { aheadBytes, inflightBytes, windowsBytes } = limits
     const mostBytes = isLeader
       ? Math.min(aheadBytes, LEAD_SHARE * inflightBytes)
       : aheadBytes + Math.max(inflightBytes, windowsBytes)

@@ -57,7 +57,7 @@ export class CompactionOracle implements StepOracle {
     const { bounds, limits } = world.scenario
     this.#world = world
     this.#replica = replica
-    this.#holdMillis = limits.tailBytes === undefined ? 0 : bounds?.holdMillis ?? HOLD_MILLIS
+    this.#holdMillis = limits.tailBytes === Infinity ? 0 : bounds?.holdMillis ?? HOLD_MILLIS
   }
 
   watch(machine: StateMachine["Type"]): StateMachine["Type"] {
@@ -176,7 +176,7 @@ export class CompactionOracle implements StepOracle {
     const { snapshotBytes, snapshotEntries, tailBytes } = this.#world.scenario.limits
     if (role === "Leader" && this.#logBytes < sizeBytes) return false
     const growth = role === "Leader" ? LEADER_GROWTH : 1
-    const proportion = tailBytes === undefined ? 1 : sizeBytes / (PROPORTIONAL_FROM * snapshotBytes)
+    const proportion = tailBytes === Infinity ? 1 : sizeBytes / (PROPORTIONAL_FROM * snapshotBytes)
     return applied - id.index >= growth * snapshotEntries * Math.max(1, proportion) ||
       this.#logBytes >= growth * Math.max(snapshotBytes, sizeBytes)
   }

@@ -14,7 +14,7 @@ const STALL_TIMEOUTS = 3
 const waitsForDisk = ({ before: { config, progress }, event }: Stepped): boolean => {
   if (event._tag !== "Receive" || event.message._tag !== "HeartbeatResponse") return false
   const sent = progress[event.from]
-  return config.limits.aheadBytes !== undefined && sent?.mode === "Replicate" &&
+  return config.limits.aheadBytes > 0 && sent?.mode === "Replicate" &&
     event.message.verifiedTo >= sent.next - 1
 }
 

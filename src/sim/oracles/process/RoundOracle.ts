@@ -24,7 +24,7 @@ export const make = (world: World): StepOracle => {
         if (leftOutAt.size > 0) world.marks.hit("round went only to a majority")
       }
       for (const [voter, at] of event._tag === "Tick" ? leftOutAt : []) {
-        if (now - at < (config.limits.narrowRoundTicks ?? 0)) continue
+        if (now - at < config.limits.narrowRoundTicks) continue
         world.violate(
           "rounds-reach-all",
           `${config.id} has left out ${voter} for ${now - at} ticks`

@@ -19,7 +19,7 @@ export const make = (world: World): StepOracle => ({
 
 const wrongIn = ({ commit, config, log, role, stable }: State): string | undefined => {
   const { tailBytes } = config.limits
-  if (tailBytes === undefined) return undefined
+  if (tailBytes === Infinity) return undefined
   if (log.unloaded > Math.max(stable, log.base.index)) {
     return `has unloaded entry ${log.unloaded}, which is not durable`
   }
