@@ -5,8 +5,6 @@ import { LeaseOracle } from "../../../src/sim/oracles/LeaseOracle.js"
 import * as Simulation from "../../../src/sim/Simulation.js"
 import * as Scenarios from "../Scenarios.js"
 
-const starts = [0, 1, 2].map(() => [{ featureLevel: 4, electionTimeoutMillis: 300 }])
-
 const holder = (node: number, changes: Partial<LeaseUser> = {}): LeaseUser => ({
   node,
   work: "hold",
@@ -20,7 +18,7 @@ const holder = (node: number, changes: Partial<LeaseUser> = {}): LeaseUser => ({
 })
 
 const run = (scenario: Parameters<typeof Scenarios.scenario>[0]) => {
-  const { marks, violation } = Simulation.run(Scenarios.scenario({ starts, ...scenario }))
+  const { marks, violation } = Simulation.run(Scenarios.scenario(scenario))
   assert.isUndefined(violation, violation?.message)
   return marks
 }

@@ -453,8 +453,12 @@ describe("a data folder that is restored from a copy", () => {
 describe("a jump of the wall clock", () => {
   it("is recorded, and has no effect on a follower", () => {
     const [calm, jumped] = [runWith([]), during({ _tag: "Jump", node: FOLLOWER, millis: -60_000 })]
+    // The follower reports its clock when another node asks for it.
+    const withoutClock = (text: string) => text.replaceAll(/clock: \d+/g, "clock")
     const sent = ({ trace }: Report) =>
-      Scenarios.events(trace, "Sent").map(({ atMicros, id, text }) => [atMicros, id, text])
+      Scenarios.events(trace, "Sent").map((
+        each
+      ) => [each.atMicros, each.id, withoutClock(each.text)])
     assert.deepStrictEqual(sent(jumped), sent(calm))
     assert.strictEqual(jumped.marks["clock jumped back"], 1)
     assert.strictEqual(faults(jumped).length, 2)

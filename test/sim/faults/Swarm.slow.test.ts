@@ -29,7 +29,7 @@ const isSorted = (instants: ReadonlyArray<{ readonly atMicros: number }>): boole
   instants.every(({ atMicros }, at) => at === 0 || instants[at - 1]!.atMicros <= atMicros)
 
 const isWhole = (value: unknown): boolean => {
-  if (typeof value === "number") return Number.isSafeInteger(value)
+  if (typeof value === "number") return Number.isSafeInteger(value) || value === Infinity
   if (value instanceof Uint8Array || typeof value !== "object" || value === null) return true
   return Object.values(value).every(isWhole)
 }
@@ -64,11 +64,11 @@ describe("the scenario of a seed", () => {
     assert.deepStrictEqual(first!.request.bytes, Uint8Array.of(1))
   })
 
-  it("is plain data with integers", () => {
+  it("is plain data with integers, or limits that are infinite", () => {
     for (const scenario of drawn.slice(0, 100)) {
       assert.isTrue(isWhole(scenario), `seed ${scenario.seed}`)
       const plain = { ...scenario, operations: [] }
-      assert.deepStrictEqual(JSON.parse(JSON.stringify(plain)), plain)
+      assert.deepStrictEqual(structuredClone(plain), plain)
     }
   })
 
