@@ -379,7 +379,6 @@ export class Host {
     // whose feature level it does not support.
     const neededLevel = Math.max(this.#highestLevel, this.#oracles.members.levelAtJoining(this.id))
     const isOlder = reason === "Version" && nodeProcess.start.featureLevel < neededLevel
-    if (isOlder) marks.hit("older version refused the log")
     const mayReturn = reason === "Full" || reason === "Failed" || isOlder
     if (!mayReturn && !this.disk.isDamaged) {
       this.#world.violate(

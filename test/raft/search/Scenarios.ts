@@ -184,7 +184,7 @@ export const scenarios = {
   "a follower runs ahead of its disk, up to the bound": {
     voters: THREE,
     hung: [14, "n3"],
-    limits: { aheadBytes: 99, inflightAppends: 1, inflightBytes: 33 },
+    limits: { aheadBytes: 99, inflightAppends: 1, inflightBytes: 33, windowsBytes: 33 },
     window: [17, 20],
     requests: (now) => reading("n3", [18, 20], asking(now < 22 ? writeAt(now) : {}))(now)
   },
