@@ -55,7 +55,7 @@ it.scoped("a wait for the feature level is logged only if it lasts", () =>
   Effect.gen(function*() {
     const waiting = { awaitsLevel: true, busy: "the leader is old" }
     assert.isEmpty(yield* logOf([waiting, waiting]))
-    assert.deepStrictEqual(yield* logOf(Array(20).fill(waiting)), [
+    assert.deepStrictEqual(yield* logOf(Array.from({ length: 20 }, () => waiting)), [
       "ERROR this node serves no requests, because the leader is old",
       "INFO this node no longer waits for the feature level"
     ])

@@ -264,7 +264,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "",
     test: {
       file: "raft/reads/ReadLease.test.ts",
-      name: "does not ask below the feature level, or while it may lack entries"
+      name: "does not ask while it may lack entries"
     }
   },
   {

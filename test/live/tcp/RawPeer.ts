@@ -38,6 +38,8 @@ export interface RawPeer {
   readonly payloads: Queue.Queue<Uint8Array>
   readonly notes: Queue.Queue<Uint8Array>
   readonly closed: Effect.Effect<void>
+  /** Keeps the next payload out of `payloads`. */
+  readonly skip: () => void
 }
 
 const wrap = (socket: Net.Socket): Effect.Effect<RawPeer> =>
@@ -47,17 +49,18 @@ const wrap = (socket: Net.Socket): Effect.Effect<RawPeer> =>
     const closed = yield* Deferred.make<void>()
     const splitter = new Frame.Splitter()
     splitter.takesNotes = true
+    let skipped = 0
     socket.on("data", (piece) => {
       splitter.feed(
         new Uint8Array(piece),
-        (payload) => void payloads.unsafeOffer(payload),
+        (payload) => void (skipped > 0 ? skipped-- : payloads.unsafeOffer(payload)),
         (note) => void notes.unsafeOffer(note)
       )
     })
     // A reset connection also emits "close".
     socket.on("error", () => {})
     socket.on("close", () => Deferred.unsafeDone(closed, Effect.void))
-    return { socket, payloads, notes, closed: Deferred.await(closed) }
+    return { socket, payloads, notes, closed: Deferred.await(closed), skip: () => void skipped++ }
   })
 
 /** Connects to a node that listens on `port`. */
@@ -117,6 +120,12 @@ export const introduce = (
     return yield* Queue.take(peer.payloads)
   })
 
+/** Sends a lineage, and then the answer to a hello. The node's own lineage is not kept. */
+export const answer = (peer: RawPeer, ...payloads: ReadonlyArray<Uint8Array>): void => {
+  peer.skip()
+  write(peer, Handshake.encodeLineage(lineage), ...payloads)
+}
+
 /** Accepts the next connection to `listener`, which is from node `to`, in the role of node `as`. */
 export const accept = (
   listener: RawListener,
@@ -127,6 +136,6 @@ export const accept = (
   Effect.gen(function*() {
     const connection = yield* Queue.take(listener.accepted)
     yield* Queue.take(connection.payloads)
-    write(connection, Handshake.accepted(identity(as), to, versions))
+    answer(connection, Handshake.accepted(identity(as), to, versions))
     return connection
   })

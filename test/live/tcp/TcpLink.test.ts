@@ -46,7 +46,7 @@ const next = (n2: RawPeer.RawListener): Effect.Effect<RawPeer.RawPeer> =>
   })
 
 const accept = (connection: RawPeer.RawPeer, as: Partial<Handshake.Identity> = {}): void =>
-  RawPeer.write(connection, Handshake.accepted({ ...RawPeer.identity("n2"), ...as }, "n1"))
+  RawPeer.answer(connection, Handshake.accepted({ ...RawPeer.identity("n2"), ...as }, "n1"))
 
 describe("a node that dials a peer", () => {
   it.scopedLive("sends queued payloads after the peer has accepted its hello", () =>
@@ -71,7 +71,17 @@ describe("a node that dials a peer", () => {
       RawPeer.write(connection, Handshake.encodeLineage({ start: 1, processes: ["of a copy"] }))
       const lineage = Handshake.decodeLineage(yield* Queue.take(connection.payloads))
       assert.deepStrictEqual(lineage, RawPeer.lineage)
-      accept(connection)
+      RawPeer.write(connection, Handshake.accepted(RawPeer.identity("n2"), "n1"))
+      yield* connection.closed
+      assert.strictEqual(yield* Queue.size(connection.payloads), 0)
+    }))
+
+  it.scopedLive("closes the connection to a peer that accepts it without a lineage", () =>
+    Effect.gen(function*() {
+      const { n1, n2 } = yield* dialling()
+      n1.send("n2", Uint8Array.of(1))
+      const connection = yield* next(n2)
+      RawPeer.write(connection, Handshake.accepted(RawPeer.identity("n2"), "n1"))
       yield* connection.closed
       assert.strictEqual(yield* Queue.size(connection.payloads), 0)
     }))
@@ -98,7 +108,7 @@ describe("a node that dials a peer", () => {
       const connection = yield* next(n2)
       const long = new Uint8Array(Handshake.HANDSHAKE_LIMIT_BYTES + 1)
       const answer = Handshake.accepted(RawPeer.identity("n2"), "n1")
-      RawPeer.write(connection, answer, long, Uint8Array.of(1))
+      RawPeer.answer(connection, answer, long, Uint8Array.of(1))
       n1.send("n2", Uint8Array.of(2))
       yield* disk.open
       assert.deepStrictEqual(yield* Queue.take(n1.received), ["n2", long])
