@@ -49,11 +49,7 @@ export const marks = async (Made: typeof Store, cluster: Cluster): Promise<numbe
     map.set(tag, Math.max(to, map.get(tag) ?? 0))
   const open = async () => {
     const cache = await connect({ at: cluster.url, wait: false, requestTimeout: 2_000 })
-    const store = new Made(cache as never, {
-      prefix: "next:",
-      maxWaitMillis: 300,
-      onError: () => {}
-    })
+    const store = new Made(cache, { prefix: "next:", maxWaitMillis: 300, onError: () => {} })
     return { cache, store, failed: new Map<string, number>() }
   }
   await repeating(cluster, open, async ({ cache, failed, store }) => {

@@ -50,6 +50,10 @@ describe("a Redis client that sends faster than the disks write", () => {
     ] as const
   )("waits, and no write fails: %s", (load) => expect(measure(load, SEED)["failed %"]).toBe(0))
 
+  it.each([2, 3])("waits beside five others, in whatever order they start: seed %i", (seed) => {
+    expect(measure("Redis, six pipes, queue of 8 MB", seed)["failed %"]).toBe(0)
+  })
+
   it("gets refusals after its request timeout if it is an ordinary client", () => {
     expect(measure("Redis, pause 1.5 s, request timeout 1 s", SEED)["failed %"]).toBeGreaterThan(0)
   })
