@@ -5,13 +5,13 @@
  * links and the election timeout, and thereby which node is elected.
  */
 import { Effect } from "effect"
+import * as MemoryShares from "../../base/MemoryShares.js"
 import * as Command from "../../contract/Command.js"
-import * as State from "../../raft/State.js"
+import { nodeLimits } from "../../raft/Limits.js"
 import type { Application, Machine, Request } from "../../sim/Application.js"
 import { application as cache } from "../../sim/cache/CacheApplication.js"
 import * as Dice from "../../sim/engine/Dice.js"
 import type { Operation, Scenario } from "../../sim/faults/Scenario.js"
-import * as Swarm from "../../sim/faults/Swarm.js"
 import type { Report } from "../../sim/report/Report.js"
 import * as Simulation from "../../sim/Simulation.js"
 import * as CommandFlags from "../CommandFlags.js"
@@ -83,22 +83,19 @@ const calmScenario = (seed: number, nodes: number): Scenario => {
   const noDelay = { leastMicros: 0, meanMicros: 0 }
   const linkMillis = dice.between(1, 5)
   return {
-    ...Swarm.draw(seed, { nodes }),
+    seed,
     nodes,
     spares: 0,
-    starts: [],
     memory: [],
-    leaseUsers: [],
-    bounds: {},
-    applyMicros: [],
     schedule: { _tag: "Fifo" },
     granularityMicros: 1,
     windowMicros: 0,
     electionTimeoutMillis: 10 * dice.between(25, 35),
     heartbeatMillis: 50,
     requestTimeoutMillis: 1_000,
-    limits: State.defaultLimits,
+    limits: nodeLimits(MemoryShares.ample),
     segmentLimitBytes: 1 << 26,
+    snapshotBlockBytes: 20_000,
     network: {
       delay: { leastMicros: MILLI_MICROS * linkMillis, meanMicros: 0 },
       dropPerMille: 0,
