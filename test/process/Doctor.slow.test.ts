@@ -74,7 +74,9 @@ describe("raftcache doctor", () => {
 
     await cluster.complete()
     assert.strictEqual((await waiting.ended).code, 0)
-    assert.isTrue(JSON.parse(waiting.output).healthy)
+    assert.isTrue(JSON.parse(waiting.standardOutput).healthy)
+    // The last examination may have begun just before n3 listened.
+    assert.match(waiting.output.replace(waiting.standardOutput, ""), /^(.* is unknown: .*\n)?$/)
   })
 
   it("does not wait for a password that is wrong, or for a time without a unit", async () => {

@@ -58,7 +58,7 @@ describe("raftcache wal", () => {
     const verified = await wal("verify")
     assert.strictEqual(verified.code, 0, verified.output)
     assert.match(verified.output, /node n1 of n1\ncluster [0-9a-f]{16}, .* format 2\n/)
-    assert.match(verified.output, /^sound: 2 segments, \d+ records, \d+ bytes, last entry \d+ of/m)
+    assert.match(verified.output, /^sound: 1 segment, \d+ records, \d+ bytes, last entry \d+ of/m)
     const inspected = await wal("inspect", "--from", "3", "--to", "4")
     assert.strictEqual(inspected.code, 0, inspected.output)
     const entries = [...inspected.output.matchAll(/^ {4}entry (\d+) /gm)].map(([, index]) => index)
@@ -67,7 +67,7 @@ describe("raftcache wal", () => {
     assert.match(output, /^\d+ more lines: --lines \d+ shows all, --from and --to show a part$/m)
     const json = JSON.parse((await wal("inspect", "--json")).standardOutput)
     assert.deepInclude(json, { sound: true, isRunning: false, linesLeftOut: 0 })
-    assert.strictEqual(json.segments[1].file, LOG)
+    assert.strictEqual(json.segments[0].file, LOG)
     assert.deepStrictEqual(snapshot(node.folder), before)
   })
 
@@ -92,7 +92,7 @@ describe("raftcache wal", () => {
     const before = FileSystem.readFileSync(file)
     const program = node.launch()
     assert.deepStrictEqual(await program.ended, { code: 1, signal: null }, program.output)
-    const place = /is damaged: (000000000002\.log), byte (\d+): .*move it away/.exec(program.output)
+    const place = /is damaged: (000000000001\.log), byte (\d+): .*move it away/.exec(program.output)
     assert.isNotNull(place, program.output)
     const verified = await wal("verify")
     assert.strictEqual(verified.code, 1)
@@ -110,7 +110,7 @@ describe("raftcache wal", () => {
     const { size } = FileSystem.statSync(file)
     const { code, output } = await wal("verify")
     assert.strictEqual(code, 0, output)
-    const torn = /^000000000002\.log, byte (\d+): \d+ bytes belong to a torn write, which/m.exec(
+    const torn = /^000000000001\.log, byte (\d+): \d+ bytes belong to a torn write, which/m.exec(
       output
     )
     assert.isNotNull(torn, output)

@@ -6,7 +6,7 @@ import { fromMemoryPercent } from "../../live/metrics/NodeMetrics.js"
 import { VERSION } from "../../live/Version.js"
 import type { ReadMode, Refused, Status, TransferOutcome } from "../../node/Node.js"
 import type { TransferFailure } from "../../raft/Action.js"
-import { readModes } from "../../service/RequestRules.js"
+import { explain, readModes } from "../../service/RequestRules.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as ClientLink from "../server/ClientLink.js"
 import { IDLE_LIMIT_MILLIS } from "../state/Downloads.js"
@@ -135,7 +135,9 @@ const beginBackup: Task["begin"] = (_words, client, { downloads }, done) => {
   if (downloads === undefined) return done((out) => out.error(backupErrors.NoStorage))
   downloads.begin(client, (outcome) => {
     if (outcome._tag === "SnapshotNotTaken") return done((out) => out.error(SNAPSHOT_FAILED))
-    if (outcome._tag === "Refused") return done((out) => out.error(backupErrors[outcome.reason]))
+    if (outcome._tag === "Refused") {
+      return done((out) => out.error(explain(backupErrors[outcome.reason], outcome)))
+    }
     done((out) => out.integer(outcome.sizeBytes))
   })
 }

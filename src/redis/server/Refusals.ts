@@ -24,7 +24,7 @@ export const REFUSALS: Readonly<Record<Refused["reason"], string>> = {
   Overloaded: "TRYAGAIN Too many requests are waiting. The command was not executed. " +
     "Try again with fewer concurrent requests",
   Behind: "TRYAGAIN This node is behind the others and has not caught up in time: nothing was " +
-    "read; ask another member",
+    "read or written; ask another member",
   Stopping: "CLUSTERDOWN This node is stopping: the command was not executed; ask another member"
 }
 

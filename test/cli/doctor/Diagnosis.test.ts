@@ -99,6 +99,10 @@ describe("with a leader, the diagnosis", () => {
     )
   })
 
+  it("does not compare a setting that a member does not report", () => {
+    assert.isEmpty(findingsOf(member("n1", { log_sync_as_leader: "always" }), member("n2")))
+  })
+
   it("names a leader that has not raised the feature level, and what to do", () => {
     const { summary } = Diagnosis.of([member("n1"), member("n2", { awaits_feature_level: "1" })])
     assert.match(summary, /n2 serves no requests, because the leader n1 .* raftcache transfer n2$/)
