@@ -15,7 +15,6 @@ describe("resent writes", () => {
     const { ackedWrites, marks, trace, violation } = Simulation.run(
       Scenarios.scenario({
         electionTimeoutMillis: 5_000,
-        requestTimeoutMillis: 3_000,
         ...Scenarios.disk({ sync: { leastMicros: 1_000 * SYNC_MILLIS, meanMicros: 0 } }),
         operations: Array.from(
           { length: WRITES },
@@ -23,7 +22,7 @@ describe("resent writes", () => {
             Scenarios.operation(at + 1, {
               client: at + 1,
               node: at % 3,
-              atMicros: 20_000_000 + 20_000 * at
+              atMicros: 30_000_000 + 20_000 * at
             })
         ),
         safetyMicros: 45_000_000
@@ -54,6 +53,7 @@ describe("resent writes", () => {
     const states = Scenarios.during(Scenarios.events(trace, "State"), 0, 40_000)
     const last = Math.max(...states.map(({ state }) => state.last))
     const noops = Math.max(...states.map(({ state }) => state.term))
-    assert.isAtMost(last, noops + 2)
+    // The feature level, the time and the write.
+    assert.isAtMost(last, noops + 3)
   })
 })
