@@ -92,7 +92,7 @@ interface Waiter extends Request {
 }
 
 export interface Parts {
-  readonly node: Pick<Node["Type"], "read" | "write">
+  readonly node: Pick<Node["Type"], "read" | "status" | "write">
   readonly store: Store
   /** The time of a monotonic clock. */
   readonly nowMillis: () => number
@@ -104,6 +104,7 @@ export interface Parts {
 
 const NOTHING: Nothing = { _tag: "Nothing" }
 const STOPPING: Refused = { _tag: "Refused", reason: "Stopping" }
+const NO_LEADER: Refused = { _tag: "Refused", reason: "NoLeader" }
 const OVERLOADED: Refused = { _tag: "Refused", reason: "Overloaded" }
 
 const isNil = ([kind]: Uint8Array): boolean =>
@@ -374,6 +375,8 @@ export class Waiters {
       this.#parts.node.read((outcome) => {
         if (outcome._tag === "Readable") this.#confirmed = arrivals
         else if (outcome.reason !== "Overloaded") this.#endAll(outcome, arrivals)
+        // Without a leader, other reads can keep the queue full for ever.
+        else if (this.#parts.node.status().leader === undefined) this.#endAll(NO_LEADER, arrivals)
         this.#isChecking = false
         this.#checkLater()
       })
