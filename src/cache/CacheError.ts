@@ -51,7 +51,7 @@ export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<{
  */
 export class Invalid extends Data.TaggedError("Invalid")<{
   readonly message: string
-  /** Present for some refusals of the cluster. `TooLarge`: the request or its reply is too long. */
+  /** Present for some errors. `TooLarge`: a key, a value, the request or its reply is too long. */
   readonly reason?: "TooLarge" | "LeaseLost" | "NotUnderstood"
 }> {}
 

@@ -49,12 +49,17 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
   /** The key in the cache. */
   const nameOf = (key: string): Either.Either<string, Invalid> =>
     Either.zipWith(checked, Arguments.name("the key", key), (prefix, key) => prefix + key)
+  const encode = (name: string, value: A) =>
+    Either.mapLeft(
+      codec.encode(value),
+      (error) => Arguments.about(`${name} cannot be stored`)(error)
+    )
   const write = (key: string, value: A, given?: WriteOptions) =>
     Either.gen(function*() {
       const name = yield* nameOf(key)
       const own = yield* CallOptions.check(given, CallOptions.write)
       const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
-      return { name, options, ...yield* codec.encode(value) }
+      return { name, options, ...yield* encode(name, value) }
     })
   const read = (key: string) => (text: Option.Option<string>) =>
     Option.match(text, {
@@ -73,7 +78,7 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
               staleFor: own.staleFor,
               maxWait: own.maxWait
             }, {
-              encode: codec.encode,
+              encode: (value) => encode(name, value),
               decode: (text) => codec.decode(key, text),
               isOlder: codec.isOlder
             })

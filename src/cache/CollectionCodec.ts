@@ -4,7 +4,6 @@
  * value without such a prefix has version 1.
  */
 import { Either, Schema } from "effect"
-import type { ParseResult } from "effect"
 import * as Arguments from "./Arguments.js"
 import { Undecodable } from "./CacheError.js"
 import type { Invalid } from "./CacheError.js"
@@ -23,16 +22,14 @@ const FIRST = 1
 /** Matches a stored value of version 2 or higher: `<version>;<JSON>`. */
 const VERSIONED = /^(\d+);([^]*)$/
 
-/** `Schema.parseJson` takes longer than a small schema itself, so it only describes failures. */
-const decoderOf = <A>(
-  schema: SchemaOf<A>
-): (json: string) => Either.Either<A, ParseResult.ParseError> => {
-  const fromData = Schema.decodeUnknownEither(schema)
-  const fromJson = Schema.decodeEither(Schema.parseJson(schema))
-  return (json) => {
-    const decoded = Either.flatMap(Either.try((): unknown => JSON.parse(json)), fromData)
-    return Either.isRight(decoded) ? Either.right(decoded.right) : fromJson(json)
-  }
+/** The left side says what is wrong. `Schema.parseJson` takes longer than a small schema itself. */
+const decoderOf = <A>(schema: SchemaOf<A>): (json: string) => Either.Either<A, string> => {
+  const decode = Schema.decodeUnknownEither(schema)
+  return (json) =>
+    Either.flatMap(
+      Either.try({ try: (): unknown => JSON.parse(json), catch: String }),
+      (data) => Either.mapLeft(decode(data), StoredJson.issuesOf)
+    )
 }
 
 export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<A>>): Codec<A> => {
@@ -68,7 +65,7 @@ export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<
       }
       return Either.mapLeft(
         decode(versioned?.[2] ?? text),
-        ({ message }) =>
+        (message) =>
           new Undecodable({
             key,
             message: `${prefix}${key} does not fit the schema of its collection: ${message}`

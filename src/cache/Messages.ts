@@ -152,7 +152,9 @@ export function channel<A, I, R>(
   if (schema === undefined) return plain
   const skip = (error: ParseResult.ParseError) =>
     Effect.as(
-      Effect.logWarning(`Skipped an invalid message in the channel ${name}: ${error.message}`),
+      Effect.logWarning(
+        `Skipped an invalid message in the channel ${name}: ${StoredJson.issuesOf(error)}`
+      ),
       Option.none()
     )
   const encode = StoredJson.encode(schema)

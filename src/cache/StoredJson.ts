@@ -6,8 +6,8 @@
  * A schema may normalize a value once, for example trim a text or fill in a default. The normalized
  * value is then stored, so that all readers get the same, even if the default is a random id.
  */
-import { Effect, Either, Equal, Predicate, Schema } from "effect"
-import type { ParseResult, Utils } from "effect"
+import { Effect, Either, Equal, ParseResult, Predicate, Schema } from "effect"
+import type { Utils } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
@@ -106,8 +106,16 @@ function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
   return isStable ? { text: normalized, value: again } : yield* Arguments.invalid(UNSTABLE)
 }
 
+/** What is wrong with which field, without the tree of the schema's transformations. */
+export const issuesOf = (error: ParseResult.ParseError): string =>
+  ParseResult.ArrayFormatter.formatErrorSync(error)
+    .map(({ message, path }) =>
+      path.length === 0 ? message : `${path.map(String).join(".")}: ${message}`
+    )
+    .join("; ")
+
 const refuse = (why?: string) => (error: ParseResult.ParseError) =>
-  Arguments.invalid(why ?? error.message)
+  Arguments.invalid(why ?? issuesOf(error))
 
 export const encode = <A, I, R>(
   schema: Schema.Schema<A, I, R>

@@ -4,6 +4,7 @@
  * restarted and disconnected from its peers.
  */
 import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
+import type { World } from "../cache/node/NodePorts.js"
 import * as RaftCache from "../cache/RaftCache.js"
 import * as Transport from "../live/Transport.js"
 import * as WriteAheadLog from "../node/log/WriteAheadLog.js"
@@ -116,7 +117,7 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
       members.some((member) => member.id === id && !member.isCutOff)
 
     const layerOf = ({ disk, id, redisPort }: Member) => {
-      const world: RaftCache.World = {
+      const world: World = {
         gate: { isOpen: (peer) => isReachable(id) && isReachable(peer) },
         ...(data === undefined ? { storage: inMemory(disk) } : {})
       }

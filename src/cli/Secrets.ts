@@ -8,7 +8,6 @@
  */
 import { Effect, Either } from "effect"
 import { isDeepStrictEqual } from "node:util"
-import * as TextInput from "../base/bytes/TextInput.js"
 import * as InputFile from "../live/InputFile.js"
 import type { Credentials } from "../live/RedisClient.js"
 import { codeOf } from "../live/SystemError.js"
@@ -35,16 +34,14 @@ const read = (flag: string, file: string): Effect.Effect<string, Flags.UsageErro
     try: () => InputFile.readText(file, FILE_LIMIT_BYTES),
     catch: (cause) =>
       usage(
-        `${flag}: the file cannot be read (${codeOf(cause) ?? (cause as Error).message}). Check ` +
-          "its name, and that this user may read it"
+        codeOf(cause) === undefined
+          ? `${flag}: the file cannot be read, because ${(cause as Error).message}`
+          : `${flag}: the file cannot be read (${codeOf(cause)}). Check its name, and that this ` +
+            "user may read it"
       )
   })
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
-
-const garbled = (what: string): string =>
-  `${what} is neither UTF-8 nor UTF-16, so passwords with letters beyond ASCII would ` +
-  "not match. Save it as UTF-8"
 
 /** First lines that are probably not meant as they stand, and what to say about the file. */
 const DOUBTFUL: ReadonlyArray<readonly [pattern: RegExp, doubt: string]> = [
@@ -76,7 +73,6 @@ const readPassword = (flag: string, file: string): Effect.Effect<string, Flags.U
     if (password === "") {
       return yield* usage(`${flag}: the first line of ${file} is empty, but must be the password`)
     }
-    if (TextInput.isGarbled(password)) yield* Effect.logWarning(`${flag}: ${garbled(file)}`)
     const doubt = doubtAbout(text)
     if (doubt !== undefined) {
       yield* Effect.logWarning(
@@ -185,7 +181,6 @@ export const hash = (argv: ReadonlyArray<string>): Effect.Effect<void, Flags.Usa
     }
     const text = yield* read("the standard input", "-")
     const [password = ""] = text.split(/\r?\n/, 1)
-    if (TextInput.isGarbled(password)) return yield* usage(garbled("the password"))
     if (password === "") {
       return yield* usage(
         "the first line of the input is empty, but must be the password. Usage: " +

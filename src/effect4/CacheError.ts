@@ -10,8 +10,8 @@ interface Fields {
   readonly message: string
 }
 
-interface Reasoned extends Fields {
-  readonly reason: string
+interface Reasoned<Reason> extends Fields {
+  readonly reason: Reason
 }
 
 /**
@@ -59,7 +59,7 @@ export class UnknownOutcome extends Data.TaggedError("UnknownOutcome")<{
  */
 export class Invalid extends Data.TaggedError("Invalid")<{
   readonly message: string
-  /** Present for some refusals of the cluster. `TooLarge`: the request or its reply is too long. */
+  /** Present for some errors. `TooLarge`: a key, a value, the request or its reply is too long. */
   readonly reason?: "TooLarge" | "LeaseLost" | "NotUnderstood"
 }> {}
 
@@ -116,7 +116,9 @@ export class Undecodable extends Data.TaggedError("Undecodable")<{
  * )
  * ```
  */
-export class StorageError extends Data.TaggedError("StorageError")<Reasoned> {}
+export class StorageError extends Data.TaggedError("StorageError")<
+  Reasoned<"Locked" | "Foreign" | "Corrupt" | "Version" | "Full" | "ReadOnly" | "Failed">
+> {}
 
 /**
  * The node cannot listen for its peers.
@@ -126,7 +128,9 @@ export class StorageError extends Data.TaggedError("StorageError")<Reasoned> {}
  *   error._tag === "NetworkError" ? Effect.logError("is it running already?") : Effect.void)
  * ```
  */
-export class NetworkError extends Data.TaggedError("NetworkError")<Reasoned> {}
+export class NetworkError
+  extends Data.TaggedError("NetworkError")<Reasoned<"AddressInUse" | "Listen" | "Unprotected">>
+{}
 
 /**
  * The node cannot join the cluster, because the cluster does not answer or refuses the node.
@@ -137,7 +141,9 @@ export class NetworkError extends Data.TaggedError("NetworkError")<Reasoned> {}
  *   error._tag === "RedisClientError" ? Effect.logError("cannot join the cluster") : Effect.void)
  * ```
  */
-export class RedisClientError extends Data.TaggedError("RedisClientError")<Reasoned> {}
+export class RedisClientError
+  extends Data.TaggedError("RedisClientError")<Reasoned<"NoAnswer" | "Refused">>
+{}
 
 /**
  * The server for Redis clients cannot start.
@@ -147,7 +153,9 @@ export class RedisClientError extends Data.TaggedError("RedisClientError")<Reaso
  *   error._tag === "RedisServerError" ? Effect.logError("is port 6379 in use?") : Effect.void)
  * ```
  */
-export class RedisServerError extends Data.TaggedError("RedisServerError")<Reasoned> {}
+export class RedisServerError
+  extends Data.TaggedError("RedisServerError")<Reasoned<"AddressInUse" | "Listen" | "Unprotected">>
+{}
 
 /**
  * The cluster has removed this node, which has then stopped.

@@ -134,13 +134,15 @@ export const hold = <A, E, R>(
  * the lease waits until it gets the lease again, and then starts the job anew.
  *
  * It keeps requesting the lease during an outage of the cluster, however long the outage lasts.
- * Returns the result of the job, or undefined if the node is closed first.
+ * Returns the result of the job, or undefined if the node is closed first. Fails if the job does.
  *
  * ```ts
- * const RemindersLive = Layer.effectDiscard(
- *   Lease.singleton("reminders", () => Effect.repeat(sendReminders, Schedule.spaced("1 minute")))
- *     .pipe(Effect.forkScoped)
- * )
+ * const remind = () => Effect.repeat(sendReminders, Schedule.spaced("1 minute"))
+ * const RemindersLive = Layer.effectDiscard(Lease.singleton("reminders", remind).pipe(
+ *   Effect.tapError((error) => Effect.logWarning("The reminders continue in a second.", error)),
+ *   Effect.retry(Schedule.spaced("1 second")),
+ *   Effect.forkScoped
+ * ))
  * ```
  */
 export const singleton = <A, E, R>(

@@ -4,6 +4,7 @@
  * was refused for its size is split, so all others stay atomic.
  */
 import { Effect } from "effect-4"
+import * as Key from "../contract/Key.js"
 import type { Reply } from "../promise/index.js"
 import { UnknownOutcome } from "./CacheError.js"
 import type { RaftCache, WriteError } from "./CacheService.js"
@@ -47,7 +48,8 @@ const scan = (pattern: string): Request<Reply> =>
 /** Like `command`, but `KEYS` and `DEL` have no limit of size. */
 export const send = (words: Words, options?: object): Request<Reply> =>
   Effect.catchTag(command(words, options), "Invalid", (error) => {
-    if (error.reason !== "TooLarge") return Effect.fail(error)
+    const isTooLong = (word: string): boolean => Buffer.byteLength(String(word)) > Key.LIMIT_BYTES
+    if (error.reason !== "TooLarge" || words.some(isTooLong)) return Effect.fail(error)
     switch (String(words[0]).toUpperCase()) {
       case "DEL":
         return deleteHalves(words.slice(1))

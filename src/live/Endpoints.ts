@@ -5,12 +5,18 @@ import type { Endpoint } from "../service/Endpoints.js"
 import * as Members from "../service/Members.js"
 import { ClusterSubscriptions } from "./ClusterSubscriptions.js"
 
-export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, () => ({
+/** Those of a node that knows no address of a peer. */
+export const alone = (): Endpoints["Type"] => ({
   announce: () => {},
   of: () => undefined,
   isConnected: () => false,
-  subscriptions: new ClusterSubscriptions()
-}))
+  isHeard: () => false,
+  isRefusing: () => false,
+  subscriptions: new ClusterSubscriptions(),
+  uses: { send: () => {} }
+})
+
+export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, alone)
 
 /**
  * A host name or an IP address. Spaces and line breaks must not occur, because clients receive the

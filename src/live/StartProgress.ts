@@ -11,7 +11,7 @@ export const INTERVAL_MILLIS = 10_000
 /** The last entry that the node knows of. It may not have received that entry yet. */
 export const lastKnown = ({ leaderCommit, state }: Node["Type"]): number => {
   const { log, snapshots: { incoming } } = state()
-  return Math.max(log.last, leaderCommit?.() ?? 0, incoming?.snapshot.id.index ?? 0)
+  return Math.max(log.last, leaderCommit(), incoming?.snapshot.id.index ?? 0)
 }
 
 /** Undefined if there is nothing to do. LeaderWatch.ts reports a missing leader. */

@@ -2,7 +2,7 @@
  * One node's copy of the state of an application's state machine. It applies the commands of the
  * log, in production and in simulation.
  */
-import { Either, ParseResult, Schema } from "effect"
+import { Either, Schema } from "effect"
 import type { Invalid } from "../cache/CacheError.js"
 import * as StoredJson from "../cache/StoredJson.js"
 import * as StorageFailure from "../node/log/StorageFailure.js"
@@ -129,7 +129,7 @@ export class Replica<State, Command, Answer> {
       case "Command": {
         const command = Schema.decodeEither(this.#command)(entry.json)
         if (Either.isLeft(command)) {
-          const why = ParseResult.TreeFormatter.formatErrorSync(command.left)
+          const why = StoredJson.issuesOf(command.left)
           throw this.#unsupported(`the command at index ${index} cannot be decoded: ${why}`)
         }
         const outcome = this.#carryOut(command.right, index)
@@ -234,7 +234,7 @@ export class Replica<State, Command, Answer> {
   #decodePart(text: string): unknown {
     const part = Schema.decodeEither(this.#part)(text)
     if (Either.isRight(part)) return part.right
-    const why = ParseResult.TreeFormatter.formatErrorSync(part.left)
+    const why = StoredJson.issuesOf(part.left)
     throw this.#unsupported(`the state in the snapshot cannot be decoded: ${why}`)
   }
 

@@ -47,12 +47,12 @@ export interface Status {
   readonly snapshotIndex: number
   readonly membership: Membership
   /** Ids of the members to which this node is connected, including its own id. */
-  readonly connected?: ReadonlyArray<string>
+  readonly connected: ReadonlyArray<string>
   /** The followers that hold a read lease. The leader knows all of them, a follower only itself. */
-  readonly readLeaseHolders?: ReadonlyArray<string>
+  readonly readLeaseHolders: ReadonlyArray<string>
   /**
    * The reads in the mode `local` since the node started, and how many of them needed no other
    * node.
    */
-  readonly localReads?: { readonly total: number; readonly fromMemory: number }
+  readonly localReads: { readonly total: number; readonly fromMemory: number }
 }

@@ -52,19 +52,7 @@ export interface Model {
    * the outcome of an earlier one (`Trial` in service/StateMachine.ts).
    */
   readonly foresee?: (commands: ReadonlyArray<Committed>) => void
-  /** @deprecated Use `events`. */
-  readonly told?: () => string
 }
-
-/**
- * The events that the last command caused; undefined if the model reports none.
- *
- * ```ts
- * const events = Application.eventsOf(counter.model())
- * ```
- */
-export const eventsOf = (model: Model): string | undefined =>
-  model.events === undefined ? model.told?.() : model.events()
 
 /** The state machine of one replica. A node gets a new state machine at every start. */
 export interface Machine extends Model {
@@ -113,30 +101,8 @@ export interface Machine extends Model {
    */
   readonly cacheStore?: Store
   /** Commands that the leader proposes without a client request, for example to expire keys. */
-  readonly chores?: ReadonlyArray<Chore | TellingChore>
+  readonly chores?: ReadonlyArray<Chore>
 }
-
-/** @deprecated Name the function `propose`, as in `Chore`. */
-export interface TellingChore extends Omit<Chore, "propose"> {
-  readonly tell: Chore["propose"]
-}
-
-/**
- * Returns `Machine.chores`, with the deprecated `tell` renamed to `propose`.
- *
- * ```ts
- * const chores = Application.choresOf(counter.machine())
- * ```
- */
-export const choresOf = ({ chores = [] }: Machine): ReadonlyArray<Chore> =>
-  chores.map((chore) =>
-    "propose" in chore ? chore : {
-      propose: (nowMillis) => chore.tell(nowMillis),
-      dueMillis: (nowMillis) => chore.dueMillis(nowMillis),
-      grainMillis: chore.grainMillis,
-      ...(chore.elected === undefined ? {} : { elected: chore.elected })
-    }
-  )
 
 /** A request of a client: a command that is written to the log, or a query. */
 export interface Request {

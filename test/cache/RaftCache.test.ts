@@ -19,6 +19,7 @@ import { join } from "node:path"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
+import * as NodeOptions from "../../src/live/NodeOptions.js"
 import * as RedisServer from "../../src/redis/server/Server.js"
 import { PATIENT } from "../Patient.js"
 import * as Cluster from "../process/Cluster.js"
@@ -129,12 +130,16 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory
     }))
 })
 
+const OR_JOIN = "Correct the id, or, to add a node to a running cache, set join"
+
+const validate = (options: RaftCache.Options) => NodeOptions.validate(options, "RaftCache.layer")
+
 describe("the options of a cache that joins a cluster", () => {
   const joins = (join: RaftCache.Options["join"], more: Partial<RaftCache.Options> = {}) =>
     Either.match(
-      RaftCache.validate({ id: "n4", data: "unused", ...(join && { join }), ...more }),
+      validate({ id: "n4", data: "unused", ...(join && { join }), ...more }),
       {
-        onLeft: ({ message }) => message,
+        onLeft: (message) => message,
         onRight: ({ join, peers, self }) => ({ join, peers, self })
       }
     )
@@ -183,15 +188,15 @@ describe("the options of the cache", () => {
 
   it("set the address to listen on, by default the one in the list of peers", () => {
     const binds = (more: Partial<RaftCache.Options>) =>
-      Either.map(RaftCache.validate({ ...valid, ...more }), ({ bind }) => bind)
+      Either.map(validate({ ...valid, ...more }), ({ bind }) => bind)
     assert.deepStrictEqual(binds({}), Either.right({ host: "127.0.0.1", port: 7101 }))
     assert.deepStrictEqual(binds({ bind: "[::]:9" }), Either.right({ host: "::", port: 9 }))
   })
 
   it.each([
-    [{ id: "n3" }, "peers does not contain this node, n3: it lists n1, n2"],
+    [{ id: "n3" }, `peers does not contain this node, n3: it lists n1, n2. ${OR_JOIN}`],
     [{ peers: "n1" }, `peers: "n1" is not id=host:port`],
-    [{ peers: [] }, "peers does not contain this node, n1: it lists "],
+    [{ peers: [] }, `peers does not contain this node, n1: it lists . ${OR_JOIN}`],
     [
       { join: { at: "a:6379", listen: "b:7101" } },
       "listen is b:7101, but peers lists n1 at 127.0.0.1:7101. Give both the same address"
@@ -208,9 +213,9 @@ describe("the options of the cache", () => {
       "least 10 ms, and the election timeout must be at least three heartbeats"
     ]
   ])("are refused if they contain %j", (change, message) => {
-    const refused = RaftCache.validate({ ...valid, ...change })
+    const refused = validate({ ...valid, ...change })
     assert.deepStrictEqual(
-      Either.getLeft(refused).pipe(Option.map((error) => error.message)),
+      Either.getLeft(refused),
       Option.some(message)
     )
   })

@@ -1,8 +1,10 @@
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Cause, Duration, Effect, Exit, Option } from "effect"
+import { LocalStore } from "../../src/access/node/LocalStore.js"
 import * as NodeRequests from "../../src/cache/node/NodeRequests.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Requests from "../../src/cache/Requests.js"
+import { Node } from "../../src/node/Node.js"
 import { layerFixedDate } from "./FixedDate.js"
 
 const { RaftCache: Cache } = RaftCache
@@ -173,13 +175,13 @@ describe("the options of requests", () => {
     Effect.gen(function*() {
       const modes: Array<string | undefined> = []
       const silent = {
-        ...yield* RaftCache.Node,
+        ...yield* Node,
         write: () => {},
         read: (_: unknown, mode?: string) => void modes.push(mode)
       }
       const settings = { reads: "linearizable", requestTimeoutMillis: 5_000 } as const
       const { read, write } = yield* Effect.scoped(
-        NodeRequests.make(silent, yield* RaftCache.Cache, settings, yield* Effect.clock)
+        NodeRequests.make(silent, yield* LocalStore, settings, yield* Effect.clock)
       )
       const limited = RaftCache.withRequestOptions({ timeout: 10, reads: "lease" })
       const stale = RaftCache.withRequestOptions({ reads: "stale" })
@@ -196,7 +198,6 @@ describe("the options of requests", () => {
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 })
 
-/** Written for the first release, whose service had no options. */
 const mock: RaftCache.RaftCache["Type"] = {
   get: () => Effect.succeedNone,
   getEntry: () => Effect.succeedNone,
@@ -206,6 +207,7 @@ const mock: RaftCache.RaftCache["Type"] = {
     Effect.succeed({ succeeded: true, revision: expected + 1 }),
   increment: (_key: string, by = 1) => Effect.succeed(by),
   status: Effect.dieMessage("not in this test"),
+  metrics: Effect.succeed(""),
   members: Effect.dieMessage("not in this test"),
   changeMembers: () => new RaftCache.Unavailable({ reason: "NoLeader", message: "no leader" }),
   stopped: Effect.never

@@ -96,7 +96,6 @@ const RELEASED: Readonly<Record<string, ReadonlyArray<string>>> = {
     "overload",
     "replicas-differ"
   ],
-  redis: ["redis-compatibility"],
   scripts: ["long-scripts"],
   security: ["tls-for-clients"],
   upgrades: ["rolling-upgrade"]

@@ -40,3 +40,12 @@ it("the layers of Effect 4 take a Redacted for a secret", async () => {
   })
   assert.deepStrictEqual(await Effect.runPromise(Effect.scoped(outcomes)), [true, true, false])
 })
+
+it("with wait: false, the layer of Effect 4 is built without a quorum", async () => {
+  const data = await mkdtemp(join(tmpdir(), "raftcache-test-"))
+  onTestFinished(() => rm(data, { recursive: true }))
+  const peers = (await freePorts(2)).map((port, at) => `n${at + 1}=127.0.0.1:${port}`)
+  const layer = RaftCache.layer({ id: "n1", peers, data, wait: false })
+  const pages = RaftCache.cached({ prefix: "p:", ttl: "5m", load: () => Effect.succeed("a page") })
+  assert.strictEqual(await Effect.runPromise(Effect.provide(pages.get("home"), layer)), "a page")
+})

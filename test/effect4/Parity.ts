@@ -7,12 +7,9 @@ import type * as Effects from "../../src/index.js"
 /** `true` if there are no such names; otherwise the missing names. */
 type Without<Names, Known> = [Exclude<Names, Known>] extends [never] ? true : Exclude<Names, Known>
 
-/** Parts of the node for `RedisServer.layer`, which the option `redis` replaces. */
-type OfServer = "Cache" | "Endpoints" | "Node" | "validate"
-
 export const functions: Without<
   keyof typeof Effects.RaftCache,
-  keyof typeof Effects4.RaftCache | OfServer
+  keyof typeof Effects4.RaftCache
 > = true
 
 export const keys: Without<keyof typeof Effects.Keys, keyof typeof Effects4.Keys> = true
@@ -31,3 +28,13 @@ export const modules: Without<
   keyof typeof Effects,
   keyof typeof Effects4 | "RedisServer" | "StateMachine"
 > = true
+
+type Reasoned = "NetworkError" | "RedisClientError" | "StorageError" | "Unavailable"
+
+type Reasons = InstanceType<typeof Effects.RaftCache[Reasoned]>["reason"]
+
+/** The errors have the same reasons in both APIs. */
+export const reasons = (
+  of3: Reasons,
+  of4: InstanceType<typeof Effects4.RaftCache[Reasoned]>["reason"]
+): [typeof of3, typeof of4] => [of4, of3]

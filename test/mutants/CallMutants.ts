@@ -64,8 +64,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A transaction fails because its long reply was lost",
     source: "analysis",
     file: "cache/Requests.ts",
-    find: "replicate(withoutReplies(write), ",
-    replace: "replicate(write, ",
+    find: "written(withoutReplies(write))",
+    replace: "written(write)",
     test: { file: "promise/Interruptions.test.ts", name: "returns its revision" }
   },
   {
@@ -197,7 +197,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "An adapter fails fast",
     source: "analysis",
     file: "adapters/Opening.ts",
-    find: "cache[patient]?.(cache) ?? cache",
+    find: "internalsOf(cache).patient(cache)",
     replace: "cache",
     test: {
       file: "promise/FailFast.medium.test.ts",

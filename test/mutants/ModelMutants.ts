@@ -75,9 +75,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A write that fails fast is sent all the same",
     source: "analysis",
     file: "cache/FailFast.ts",
-    find: "refuse(WRITE, answer) ?? patient",
-    replace:
-      "(outage(WRITE) && patient.writeThen(command, () => {}), refuse(WRITE, answer)) ?? patient",
+    find: "return () => refusal",
+    replace: "return (send(command, () => {}), () => refusal)",
     test
   },
   {
@@ -111,9 +110,9 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "MO12",
     title: "Some writes wait in a known outage",
     source: "analysis",
-    file: "cache/FailFast.ts",
-    find: "    write: writing(patient.write),\n",
-    replace: "",
+    file: "cache/Requests.ts",
+    find: "write: written(write)",
+    replace: "write: written(ownWrites.through(access.write))",
     test
   }
 ]

@@ -50,11 +50,11 @@ describe("a node", () => {
     assert.match(program.output, /--users: \/dev\/null lists no users: clients need no password/)
   })
 
-  it("reads a password and users from files that were written by PowerShell", async () => {
-    const utf16 = (text: string) => Buffer.from(`\ufeff${text}\r\n`, "utf16le")
+  it("reads a password and users from files with a byte-order mark and CRLF", async () => {
+    const ofNotepad = (text: string) => `\ufeff${text}\r\n`
     const folder = temporaryFolder()
     const [password, users] = [Path.join(folder, "password"), Path.join(folder, "users")]
-    writeFileSync(password, utf16(PASSWORD))
+    writeFileSync(password, ofNotepad(PASSWORD))
     const hash = new Program([
       "-c",
       `"$0" "$1" hash-password <"$2"`,
@@ -65,7 +65,7 @@ describe("a node", () => {
       command: "sh"
     })
     assert.strictEqual((await hash.ended).code, 0, hash.output)
-    writeFileSync(users, utf16(`ann ${hash.standardOutput.trim()}`))
+    writeFileSync(users, ofNotepad(`ann ${hash.standardOutput.trim()}`))
     const { program, redisPort } = await alone(
       "127.0.0.1",
       "--requirepass-file",

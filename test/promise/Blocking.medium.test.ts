@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, onTestFinished } from "vitest"
 import * as Direct from "../../src/api/Direct.js"
 import { RaftCache } from "../../src/index.js"
 import { connect, open, openMemory } from "../../src/promise/index.js"
-import type { OpenCache, ReadOptions } from "../../src/promise/index.js"
+import type { RaftCache as PromiseCache, ReadOptions } from "../../src/promise/index.js"
 import { serve } from "../entrances/Connected.js"
 import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.js"
 import { eventually } from "../process/Eventually.js"
@@ -13,7 +13,7 @@ afterEach(cleanUp)
 
 const log = (): void => {}
 
-const sender = (cache: OpenCache) => (line: string, options?: ReadOptions) =>
+const sender = (cache: PromiseCache) => (line: string, options?: ReadOptions) =>
   cache.command(line.split(" "), options)
 
 describe.each([

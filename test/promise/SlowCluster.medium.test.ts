@@ -1,7 +1,7 @@
 /** `cached` on a cluster that answers all writes, but late. In virtual time. */
 import { Effect, ManagedRuntime } from "effect"
 import { afterEach, describe, expect, it, vi } from "vitest"
-import * as Shelf from "../../src/api/Shelf.js"
+import { internalsOf } from "../../src/api/Stores.js"
 import { RaftCache } from "../../src/index.js"
 import { connect } from "../../src/promise/index.js"
 import type { Cluster, Internals } from "../../src/testing/promise/Api.js"
@@ -129,7 +129,7 @@ it("close waits for a refresh whose claim is granted, but too late to be used be
 
 it("a render of Next.js waits for its claim, because it cannot be repeated", () =>
   withSlowWrites(1_500, async ({ cache }) => {
-    const pages = (cache as Shelf.Provider)[Shelf.shelf]!({ ...OPTIONS, maxWaitMillis: 5_000 })
+    const pages = internalsOf(cache).shelf({ ...OPTIONS, maxWaitMillis: 5_000 })
     expect(await millisOf(pages.contend("1", 0, true))).toBeGreaterThan(1_400)
   }))
 

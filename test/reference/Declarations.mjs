@@ -102,10 +102,6 @@ const formsOf = (reflection) => {
   const signatures = signaturesOf(reflection)
   const head = name + typeParametersOf(reflection)
   if (signatures !== undefined) return signatures.map((each) => callOf(name, each, LINE_COLUMNS))
-  // Its second signature is only for the types of mocks.
-  if (type?.name === "Opens") {
-    return [`${name}(${type.typeArguments[0].elements.join(", ")}): Promise<OpenCache>`]
-  }
   if (reflection.kindOf(ReflectionKind.Variable)) return [`const ${name}: ${type}`]
   if (type === undefined) return head === name ? [] : [`interface ${head}`]
   const line = `type ${head} = ${type}`

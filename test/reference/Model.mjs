@@ -21,7 +21,6 @@ const MOST_USED = [
   "open",
   "openMemory",
   "RaftCache",
-  "OpenCache",
   "simulate",
   "run",
   "layer",
@@ -31,9 +30,8 @@ const MOST_USED = [
 /** The namespaces and types that come before the others. */
 const MAIN = /^(RaftCache|Service|Cluster|Raft|Check)$/
 
-/** Exports that stay for compatibility, and that no application needs. */
+/** Exports that no application needs. */
 const INTERNAL = [
-  /^RaftCache\.(Cache|Endpoints|Node|World|validate)$/,
   /^Internals$/,
   /^State\.(?!(State|Config|Limits|Recovered|boot|defaultLimits|nothing)$)/,
   /^Message\.(?!(Message|SnapshotChunk)$)/
@@ -179,8 +177,6 @@ const addNamedTypes = (items, known) => {
   for (const { reflection: user } of items) {
     for (const reflection of [user, ...membersOf(user)].flatMap(namedBy)) {
       if (known.has(placeOf(reflection)) || !NAMED_TYPES.test(fileOf(reflection))) continue
-      // Declarations.mjs writes it as a function.
-      if (reflection.name === "Opens") continue
       known.add(placeOf(reflection))
       // It is `Options.Transaction` in the source, and not the `Transaction` beside it.
       if (reflection.name === "Transaction") reflection.name = "TransactionOptions"

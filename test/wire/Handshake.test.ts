@@ -71,7 +71,7 @@ describe("a handshake", () => {
     assert.match(hello.message, /^n1 and n2 were set up for different clusters, c2 and c1\. /)
     assert.include(
       hello.message,
-      "delete its data folder, and start it with exactly the same --peers"
+      "start it with exactly the same --peers. Otherwise add it to their cluster with --join"
     )
   })
 

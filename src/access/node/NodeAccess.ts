@@ -72,7 +72,7 @@ export const fetchNow = (
   query: Fetch,
   mode: ReadMode
 ): Fetched | undefined => {
-  const nowMillis = node.readNow?.(mode, query.keys)
+  const nowMillis = node.readNow(mode, query.keys)
   if (nowMillis === undefined) return undefined
   const fetched = StoreReads.attempt(
     store.overdue,

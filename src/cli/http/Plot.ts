@@ -1,8 +1,8 @@
 /** Draws one plot of the status page, as SVG. */
+import { html } from "../../base/Html.js"
+import type { Html } from "../../base/Html.js"
 import { SAMPLE_MILLIS, SAMPLES_LIMIT } from "./History.js"
 import type { Sample } from "./History.js"
-import { html } from "./Html.js"
-import type { Html } from "./Html.js"
 
 /** The names of a unit, each `step` times as large as the previous one. */
 export interface Unit {

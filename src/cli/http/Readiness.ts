@@ -35,7 +35,7 @@ const obstacle = (
     if (!membership.members.some((member) => member.id === id && member.role === "Voter")) {
       return Option.some("this node is not a voter")
     }
-    if (comparing?.last?.outvoted.includes(id)) {
+    if (comparing.last?.outvoted.includes(id)) {
       return Option.some(ComparisonRules.describe(comparing.last))
     }
     // A node serves reads although its disk hangs. But it is no copy then, and a rollout must not
@@ -54,7 +54,7 @@ const obstacle = (
     if (Option.isNone(outcome)) {
       if (!isWritten()) return Option.some(LATE_DISK)
       const { busy, leader, suspendsTimeouts } = node.status()
-      if (hasServed && suspendsTimeouts === true) return Option.none()
+      if (hasServed && suspendsTimeouts) return Option.none()
       const slow = busy ?? `a read takes over ${READ_MILLIS} ms`
       return Option.some(leader === undefined ? refusals.NoLeader : slow)
     }
@@ -75,7 +75,7 @@ export const make = (
     let wasReady = false
     const awaited = (): Option.Option<string> => {
       const seconds = Math.ceil((untilMillis - monotonicMillis(clock)) / 1_000)
-      const missing = node.missingVoters?.() ?? []
+      const missing = node.missingVoters()
       wasReady ||= missing.length === 0 || seconds <= 0
       return wasReady ? Option.none() : Option.some(
         `this node waits for a connection to ${missing.join(", ")}, which the leader reaches, ` +

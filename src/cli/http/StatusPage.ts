@@ -2,13 +2,13 @@
  * The status page: the cluster as one node knows it, and the last minutes of that node. The node
  * renders all of it, so the page needs its script only to stay current.
  */
+import { html } from "../../base/Html.js"
+import type { Html } from "../../base/Html.js"
 import { VERSION } from "../../live/Version.js"
 import type { MemberStatus, Status } from "../../node/Node.js"
 import * as Diagnosis from "../doctor/Diagnosis.js"
 import type { Info } from "../doctor/MetricChecks.js"
 import type { Sample } from "./History.js"
-import { html } from "./Html.js"
-import type { Html } from "./Html.js"
 import * as PageAssets from "./PageAssets.js"
 import * as Plot from "./Plot.js"
 
@@ -63,7 +63,7 @@ const rowOf = (member: MemberStatus, status: Status): Html => {
   return html`<tr>
     <th scope="row">${id} <span class="dim">${isSelf ? "this node" : ""}</span></th>
     <td>${id === status.leader ? html`<b>leader</b>` : role.toLowerCase()}</td>
-    ${status.connected?.includes(id) === false ? DEAD : UP}
+    ${status.connected.includes(id) ? UP : DEAD}
     <td>${lagOf(member, status)}</td>
     <td>${address}</td></tr>`
 }

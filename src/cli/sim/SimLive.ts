@@ -2,8 +2,8 @@
  * Runs `raftcache sim` with the real simulator, and with the streams and files of this process.
  */
 import { readFileSync, writeFileSync } from "node:fs"
-import * as TextInput from "../../base/bytes/TextInput.js"
 import { isStandardInput } from "../../live/InputFile.js"
+import * as TextInput from "../../live/TextInput.js"
 import * as Applications from "../../sim/Applications.js"
 import * as Determinism from "../../sim/engine/Determinism.js"
 import * as Marks from "../../sim/engine/Marks.js"

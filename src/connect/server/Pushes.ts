@@ -38,6 +38,8 @@ interface Open {
 const readPatternsOf = ({ keys }: Rights): string => [...keys.read.sources].sort().join(" ")
 
 export class Pushes {
+  /** The process whose leases the client has asked to watch last, which is its own. */
+  process: number | undefined
   readonly #access: Access
   readonly #store: Store
   readonly #replies: ReplyQueue
@@ -130,6 +132,7 @@ export class Pushes {
   watchLeases(id: number, process: number, freshness: Freshness, settled: () => void): void {
     const open = this.#add(id, 0, () => undefined)
     if (open === undefined) return settled()
+    this.process = process
     const listed = (tokens: ReadonlyMap<number, number>): void => {
       const requests = Array.from(tokens, ([number, token]) => ({ number, token }))
       this.#push(id, { _tag: "Leases", requests })

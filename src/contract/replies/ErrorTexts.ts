@@ -17,7 +17,8 @@ export const NOT_UNDERSTOOD = "ERR command not understood: it comes from a newer
 export const MALFORMED = "ERR the submitted command is malformed, or not one that a client may " +
   "send. Use connect() of the same version as the server"
 
-const TOO_LARGE = /^ERR the (command|request|reply) (is longer|has more) than/
+const TOO_LARGE =
+  /^ERR (the (command|request|reply|key) (is longer|has more) than|string exceeds max)/
 
 /** `rest` names the limit, and says what to do. */
 export const tooLarge = (

@@ -92,6 +92,11 @@ export class Leases {
     return this.#queues.get(name)?.holders.has(token) === true
   }
 
+  /** `Holder.node` of a process, while it holds a lease or waits for one. */
+  nodeOf(process: number): string | undefined {
+    return this.#processes.get(process)?.node
+  }
+
   /** Whether the process holds a lease or waits for one. */
   hasProcess(id: number): boolean {
     return this.#processes.has(id)

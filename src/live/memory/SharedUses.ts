@@ -11,7 +11,6 @@ const BATCH_MILLIS = 25
 
 export const layer: Layer.Layer<never, never, LocalStore | Endpoints> = Layer.effectDiscard(
   Effect.zipWith(LocalStore, Endpoints, (store, { uses: peers }) => {
-    if (peers === undefined) return
     const send = (): void => peers.send(store.uses.take())
     store.uses.onFirst = () => AsyncContext.detached(() => SystemTime.after(BATCH_MILLIS, send))
     peers.onReceived = (uses) => Uses.count(store, uses)

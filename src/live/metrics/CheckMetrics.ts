@@ -13,22 +13,22 @@ interface Source {
 }
 
 const resultOf = ({ status: { comparing } }: Source): string => {
-  if (comparing?.last === undefined) return comparing?.isOn === true ? "none" : "off"
+  if (comparing.last === undefined) return comparing.isOn ? "none" : "off"
   return isAlarm(comparing.last) ? "differ" : "agree"
 }
 
 const ids = (role: "members" | "outvoted" | "suspects", help: string): Row<Source> =>
-  text(`comparison_${role}`, help, ({ status }) => status.comparing?.last?.[role].join(",") ?? "")
+  text(`comparison_${role}`, help, ({ status }) => status.comparing.last?.[role].join(",") ?? "")
 
 const slowFollowers = ({ status }: Source): ReadonlyArray<readonly [string, SlowFollower]> =>
-  status.slowFollowers?.map((each) => [each.id, each]) ?? []
+  status.slowFollowers.map((each) => [each.id, each])
 
 export const rows: ReadonlyArray<Row<Source>> = [
   gauge(
     "clock_error_seconds",
     "clock_error_seconds",
     "Clock skew: how far the node's clock is ahead of the majority's clocks; 0 within 3 s.",
-    ({ status }) => (status.clockErrorMillis ?? 0) / 1_000
+    ({ status }) => status.clockErrorMillis / 1_000
   ),
   gauge(
     "log_time_ahead_seconds",
@@ -51,15 +51,15 @@ export const rows: ReadonlyArray<Row<Source>> = [
     "comparison_age_seconds",
     "comparison_age_seconds",
     "Time since the last comparison of the replicas; -1 if there is none.",
-    ({ status: { comparing, nowMillis = 0 } }) =>
-      comparing?.last === undefined
+    ({ status: { comparing, nowMillis } }) =>
+      comparing.last === undefined
         ? -1
         : Math.max(0, Math.floor((nowMillis - comparing.last.atMillis) / 1_000))
   ),
   text(
     "comparison_index",
     "Log index of the last comparison.",
-    ({ status }) => status.comparing?.last?.index ?? 0
+    ({ status }) => status.comparing.last?.index ?? 0
   ),
   ids("members", "The members that took part in the last comparison."),
   ids("suspects", "The members whose data may be wrong."),
@@ -67,19 +67,19 @@ export const rows: ReadonlyArray<Row<Source>> = [
   text(
     "comparison_running",
     "The members that are hashing their data for a comparison.",
-    ({ status }) => status.comparing?.digesting.join(",") ?? ""
+    ({ status }) => status.comparing.digesting.join(",")
   ),
   gauge(
     "heartbeat_delay_seconds",
     "heartbeat_delay_seconds",
     "How long the leader's heartbeats wait behind data; 0 unless its links stay congested.",
-    ({ status }) => (status.heartbeatDelayMillis ?? 0) / 1_000
+    ({ status }) => status.heartbeatDelayMillis / 1_000
   ),
   gauge(
     "disk_wait_seconds",
     "disk_wait_seconds",
     "For how long the oldest pending write or fsync of the log has waited for the disk.",
-    ({ status }) => (status.diskWaitMillis ?? 0) / 1_000
+    ({ status }) => status.diskWaitMillis / 1_000
   ),
   group<Source, SlowFollower>("slow_member_", "member", slowFollowers, [
     gauge(

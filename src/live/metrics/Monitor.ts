@@ -6,7 +6,6 @@ import { Context, Effect, Layer, Option } from "effect"
 import type { Scope } from "effect"
 import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
-import { Meters } from "../../node/Meters.js"
 import { Node } from "../../node/Node.js"
 import * as InfoText from "./InfoText.js"
 import * as Metric from "./Metric.js"
@@ -32,7 +31,7 @@ export class Monitor extends Context.Tag("raftcache/Monitor")<Monitor, {
 }>() {}
 
 export const make = (
-  { meters = new Meters(), status }: Pick<Node["Type"], "meters" | "status">,
+  { meters, status }: Pick<Node["Type"], "meters" | "status">,
   store: Store,
   setup: NodeMetrics.Setup = {},
   system: System.System = System.real

@@ -23,11 +23,11 @@ export const rows: ReadonlyArray<Row<Settings & { status: Status; store: Store }
   text(
     "compare_replicas",
     "`--compare-replicas`.",
-    ({ status }) => status.comparing?.isOn === true ? "yes" : "no"
+    ({ status }) => status.comparing.isOn ? "yes" : "no"
   ),
   text(
     "log_sync_as_leader",
     "`--sync`, or else `log_sync`.",
-    ({ status, sync }) => sync ?? status.sync ?? "always"
+    ({ status, sync }) => sync ?? status.sync
   )
 ]

@@ -1,5 +1,5 @@
 /** Opens a state machine of an application without Effect (machine/StateMachine.ts). */
-import { Struct } from "effect"
+import { Layer, Struct } from "effect"
 import * as StateMachine from "../../machine/StateMachine.js"
 import * as Opening from "../Opening.js"
 import type { MemoryOptions, Waiting } from "../OpenOptions.js"
@@ -14,17 +14,15 @@ export const openMachine = async <State, Command, Answer, Part>(
 ): Promise<OpenMachine<State, Command, Answer>> => {
   const signal = Opening.signalOf(waiting)
   const machine = machineOf(definition)
-  const layer = NodeLayers.nodeLayer(options, "openMachine", (valid) => {
-    const own = Struct.omit(
-      valid.options,
-      "log",
-      "maxMemoryBytes",
-      "maxMemoryPolicy",
-      "scriptTimeLimit"
-    )
-    return StateMachine.layer(machine, { ...own, peers: valid.peers })
-  })
+  const { options: checked, peers } = NodeLayers.validate(options, "openMachine")
+  const { log, wait, ...all } = checked
+  const own = Struct.omit(all, "maxMemoryBytes", "maxMemoryPolicy", "scriptTimeLimit")
+  const layer = Layer.provideMerge(
+    StateMachine.layer(machine, { ...own, peers }),
+    Opening.logTo(log)
+  )
   const opened = await start(machine, layer, signal)
+  if (wait === false) return opened
   return Opening.whenReady(opened, () => opened.read(() => {}, { reads: "linearizable", signal }))
 }
 

@@ -7,19 +7,15 @@ import { check } from "../../live/options/OptionCheck.js"
 import type { Entrance } from "../../live/options/OptionCheck.js"
 import * as OptionTable from "../../live/options/OptionTable.js"
 import type * as Calls from "../Calls.js"
+import { orThrow } from "../Calls.js"
 import { logTo } from "../Opening.js"
 import type { MemoryOptions } from "../OpenOptions.js"
 
-/** Checks the options of a node, and passes its log to the option `log`. */
-export const nodeLayer = <R>(
-  given: unknown,
-  entrance: Entrance,
-  layerOf: (valid: NodeOptions.Valid) => Layer.Layer<R, Calls.Failure>
-): Layer.Layer<R, Calls.Failure> =>
-  Either.match(NodeOptions.validate(given, entrance), {
-    onLeft: (message) => Layer.fail(new Invalid({ message })),
-    onRight: (valid) => Layer.provideMerge(layerOf(valid), logTo(valid.options.log))
-  })
+/** Throws if the options of a node are wrong. */
+export const validate = (given: unknown, entrance: Entrance): NodeOptions.Valid =>
+  orThrow(
+    Either.mapLeft(NodeOptions.validate(given, entrance), (message) => new Invalid({ message }))
+  )
 
 /** Looks `Date` up at each call, because a test may fake it after it has opened the cache. */
 const currentDate = (): number => Date.now()

@@ -67,12 +67,13 @@ const flagsOf = (client: Client, isMonitor: boolean): string => {
 
 /**
  * The line of CLIENT LIST for a client. The fields have the order of Redis 7.0, followed by the
- * library fields of Redis 7.2.
+ * library fields of Redis 7.2, and by `holder` for a client of `connect` that has leases.
  */
 const describe = (client: Client, { loop, monitors }: Server): string => {
   const secondsSince = (millis: number): number => Math.floor((loop.nowMillis() - millis) / 1000)
   const { channel, pattern, shard } = client.subscribed
   const usage = client.usage()
+  const holder = client.link?.holder
   const { argumentBytes, freeBytes, queryBytes, queuedBytes, replyBytes } = usage
   const fields = {
     id: client.id,
@@ -106,7 +107,8 @@ const describe = (client: Client, { loop, monitors }: Server): string => {
     redir: TrackingCommands.redirectOf(client),
     resp: client.protocol,
     "lib-name": shownName(client.libraryName),
-    "lib-ver": shownName(client.libraryVersion)
+    "lib-ver": shownName(client.libraryVersion),
+    ...holder !== undefined && { holder: shownName(holder.replace(/[^!-~]/g, "?")) }
   }
   return `${Object.entries(fields).map(([name, value]) => `${name}=${value}`).join(" ")}\n`
 }

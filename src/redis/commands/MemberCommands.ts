@@ -47,7 +47,7 @@ const writeMember = (
   if (behind === undefined) out.nil()
   else out.integer(behind)
   out.text("connected")
-  out.integer(connected?.includes(id) === false ? 0 : 1)
+  out.integer(Number(connected.includes(id)))
 }
 
 const refusals: Readonly<Record<Refused["reason"], string>> = {

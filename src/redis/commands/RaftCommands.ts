@@ -38,9 +38,9 @@ const status: Run = (_words, out, _client, server) => {
     ["cluster_id", node.clusterId],
     ["version", VERSION],
     ["members", node.members],
-    ["read_lease_holders", node.readLeaseHolders ?? []],
-    ["local_reads", node.localReads?.total ?? 0],
-    ["local_reads_from_memory", node.localReads?.fromMemory ?? 0],
+    ["read_lease_holders", node.readLeaseHolders],
+    ["local_reads", node.localReads.total],
+    ["local_reads_from_memory", node.localReads.fromMemory],
     ["local_reads_from_memory_percent", fromMemoryPercent(node)]
   ]
   out.map(fields.length)

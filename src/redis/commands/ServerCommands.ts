@@ -16,7 +16,7 @@ const NO_DEBUG = "ERR DEBUG command not allowed. If the enable-debug-command opt
   "the configuration file, and then restart the server."
 
 const time: Run = (_words, out, _client, server) => {
-  const millis = Math.floor(server.loop.nowMillis() - (server.status().clockErrorMillis ?? 0))
+  const millis = Math.floor(server.loop.nowMillis() - server.status().clockErrorMillis)
   out.array(2)
   out.text(String(Math.floor(millis / 1000)))
   out.text(String(millis % 1000 * 1000))

@@ -34,7 +34,7 @@ const trackingBytes = ({ server }: Source): number =>
 const otherBytes = (source: Source): number => {
   const { clientMemory, status, store, system } = source.server
   const knownBytes = store.usedBytes + store.frozenBytes + trackingBytes(source) +
-    clientMemory.bytes + (status().logMemoryBytes ?? 0)
+    clientMemory.bytes + status().logMemoryBytes
   return Math.max(0, system.processBytes() - knownBytes)
 }
 

@@ -252,7 +252,7 @@ export class Clients {
     const { operation: { reads }, request: { bytes, kind } } = call
     const { isAwake, node, replica } = host
     if (!isAwake || kind !== "read" || reads === undefined || replica === undefined) return false
-    const nowMillis = node?.readNow?.(reads, replica.machine.keysRead?.(bytes))
+    const nowMillis = node?.readNow(reads, replica.machine.keysRead?.(bytes))
     if (nowMillis === undefined) return false
     const outcome = { _tag: "Readable", nowMillis } as const
     if (this.#needsTime(call, host, outcome)) return false

@@ -39,7 +39,7 @@ export const check = ({ hosts, oracles, world }: Parts, members: ReadonlyArray<n
  */
 export const isDue = ({ node, replica }: Host, withinMillis: number): boolean => {
   const { chores = [], store } = replica?.machine ?? {}
-  const nowMillis = node!.status().nowMillis!
+  const nowMillis = node!.status().nowMillis
   return store?.leases.isEmpty === false ||
     chores.some(({ dueMillis, elected }) =>
       elected === undefined && dueMillis(nowMillis) < nowMillis + withinMillis

@@ -6,7 +6,6 @@ import type { StepsTo } from "../../base/Steps.js"
 import type { Key } from "../../contract/Key.js"
 import { takeDrop } from "../../kv/Machine.js"
 import type { Comparable, StateMachine, Trial, Trials } from "../../service/StateMachine.js"
-import { choresOf, eventsOf } from "../Application.js"
 import type { Machine } from "../Application.js"
 import type { Marks } from "../engine/Marks.js"
 import type { Oracles } from "../oracles/Oracles.js"
@@ -92,7 +91,7 @@ export const make = (
       const applied = (answer: Uint8Array): Uint8Array => {
         replica.appliedIndex = index
         replica.isChanging = false
-        oracles.applied(node, { index, featureLevel, command, answer, events: eventsOf(machine) })
+        oracles.applied(node, { index, featureLevel, command, answer, events: machine.events?.() })
         return answer
       }
       let left: StepsTo<Uint8Array> | undefined
@@ -129,6 +128,6 @@ export const make = (
       : { trials: watchedTrials(node, replica, machine.trials, oracles) }),
     ...machine.urgency && { urgency: machine.urgency },
     ...machine.comparable && { comparable: withPlantedKey(replica, machine.comparable) },
-    chores: choresOf(machine)
+    chores: machine.chores ?? []
   }
 }

@@ -11,7 +11,6 @@
  * Takes O(n log n) time for n operations. Text is only created for a violation.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
-import { eventsOf } from "../Application.js"
 import type { Application, Model } from "../Application.js"
 import type { Applied, Call, History } from "./History.js"
 
@@ -257,7 +256,7 @@ const rightAnswers = (
       if (!isEqual(one.answer, right)) {
         return violation(nameCommand(one, application), one.index, one.answer, right)
       }
-      const events = eventsOf(model)
+      const events = model.events?.()
       if (events === undefined || one.events === undefined || one.events === events) continue
       return {
         oracle: "right-events",

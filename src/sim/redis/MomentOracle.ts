@@ -24,7 +24,7 @@ export const leaderTime = (world: World, hosts: ReadonlyArray<Host>): LeaderTime
   const leader = hosts.find(({ node, status }) =>
     status === "Running" && node?.state().role === "Leader" && node.state().term === term
   )
-  if (leader === undefined || leader.node!.clockErrorMillis!() !== 0) return undefined
+  if (leader === undefined || leader.node!.clockErrorMillis() !== 0) return undefined
   const { jumpedMicros, shownMillis: millis } = leader.clock
   // A slow clock keeps a reading for longer.
   if (world.nowMicros - jumpedMicros < 2_000 * READING_MILLIS) return undefined

@@ -3,12 +3,10 @@
  * arrows, and the violation in words. The page is one file that loads nothing else, so that it can
  * be attached to an issue and still be opened years later. Its script is in page/.
  */
+import { html } from "../../base/Html.js"
 import * as PageBundle from "./PageBundle.js"
 import type { Report } from "./Report.js"
 import * as TracePageData from "./TracePageData.js"
-
-const escapeHtml = (text: string): string =>
-  text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;")
 
 const help: ReadonlyArray<readonly [keys: ReadonlyArray<string>, what: string]> = [
   [["←", "→"], "previous or next event (with a filter: previous or next match)"],
@@ -28,7 +26,7 @@ const help: ReadonlyArray<readonly [keys: ReadonlyArray<string>, what: string]> 
 ]
 
 const helpRows = help.map(([keys, what]) =>
-  `<dt>${keys.map((key) => `<kbd>${escapeHtml(key)}</kbd>`).join(" ")}</dt><dd>${what}</dd>`
+  `<dt>${keys.map((key) => html`<kbd>${key}</kbd>`.source).join(" ")}</dt><dd>${what}</dd>`
 ).join("\n")
 
 const buttons = [
@@ -114,7 +112,7 @@ export const render = (report: Report, texts: { title: string; command: string }
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}">
-<title>${escapeHtml(texts.title)}</title>
+${html`<title>${texts.title}</title>`.source}
 <style>${PageBundle.style}</style>
 </head>
 <body>

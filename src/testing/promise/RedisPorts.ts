@@ -8,6 +8,7 @@ import type { Scope } from "effect"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Store } from "../../kv/store/Store.js"
 import { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"
+import { alone } from "../../live/Endpoints.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import type { Node } from "../../node/Node.js"
 import * as Serving from "../../redis/server/Serving.js"
@@ -103,7 +104,7 @@ export class RedisPorts {
   #endpointsOf(host: Host, { others, own }: Port): Endpoints["Type"] {
     const hostOf = (id: string) => this.#core.hosts.find((each) => each.id === id)
     return {
-      announce: () => {},
+      ...alone(),
       of: (id) => hostOf(id) && { host: HOST, port: this.portOf(hostOf(id)!.number) },
       isConnected: (id) => hostOf(id)?.status === "Running",
       isRefusing: (id) => hostOf(id)?.process === undefined,

@@ -6,7 +6,7 @@ import { openSync, writeSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { parseArgs } from "node:util"
-import { command, connect, open } from "raftcache/promise"
+import { connect, open } from "raftcache/promise"
 import { ConnectionLost, RespClient } from "../../process/RespClient.js"
 import type { Reply } from "../../process/RespClient.js"
 import { drawFrom } from "../Draw.js"
@@ -74,7 +74,7 @@ const embed = async () => {
 
 const attach = async () => {
   const cache = await connect({ at, log: () => {} })
-  const redis = (...words: ReadonlyArray<string>) => command(cache, words) as Promise<Reply>
+  const redis = (...words: ReadonlyArray<string>) => cache.command(words) as Promise<Reply>
   return { cache, redis }
 }
 

@@ -3,8 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import type { Sample } from "../../../src/cli/http/History.js"
 import * as StatusPage from "../../../src/cli/http/StatusPage.js"
 import type { Status } from "../../../src/node/Node.js"
+import { QUIET } from "../../node/Fakes.js"
 
 const statusOf = (id: string, other: string, leader: string | undefined): Status => ({
+  ...QUIET,
   id,
   clusterId: "c",
   role: leader === id ? "Leader" : "Follower",
@@ -26,9 +28,7 @@ const statusOf = (id: string, other: string, leader: string | undefined): Status
       role: "Voter",
       behind: leader === id ? 1_200 * at : undefined
     }))
-  },
-  pending: 0,
-  questions: 0
+  }
 })
 
 const sample: Sample = {

@@ -27,8 +27,7 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
       const saved = [
         one!.trimEnd() + other,
         `\ufeff${one}\ufeff${other}`,
-        (one! + other).replace(/^/gm, "    ").replaceAll("\n", " \r\n"),
-        Buffer.from(`\ufeff${one}${other}`, "utf16le")
+        (one! + other).replace(/^/gm, "    ").replaceAll("\n", " \r\n")
       ]
       for (const contents of saved) {
         const caFile = Path.join(folder, "saved")
@@ -57,6 +56,7 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
         [{ certFile: good.keyFile }, /node.key has no certificate/],
         [{ certFile: file("chain", cert + cert.slice(0, 200)) }, /chain has a .* truncated/],
         [{ caFile: file("empty", "") }, /CA file .*empty has no certificate/],
+        [{ caFile: file("wide", Buffer.from(cert, "utf16le")) }, /CA file.*Save it as UTF-8/],
         [{ keyFile: good.certFile }, /node.crt has no complete private key/],
         [{ keyFile: file("half", key.slice(0, 100)) }, /half has no complete private key/],
         [{ keyFile: file("locked", locked) }, /locked is protected by a passphrase/],

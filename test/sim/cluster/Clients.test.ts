@@ -1,5 +1,4 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
 import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import type { Node, ReadOutcome, WriteOutcome } from "../../../src/node/Node.js"
 import * as Configurations from "../../../src/raft/Configuration.js"
@@ -11,6 +10,7 @@ import { SimClock } from "../../../src/sim/engine/SimClock.js"
 import type { World } from "../../../src/sim/engine/World.js"
 import type { Operation } from "../../../src/sim/faults/Scenario.js"
 import { nodeId } from "../../../src/sim/faults/Scenario.js"
+import { fakeNode } from "../../node/Fakes.js"
 import * as Scenarios from "../Scenarios.js"
 
 const state = State.boot(
@@ -76,35 +76,14 @@ class Stage {
       this.received.push({ node, atMicros: this.world.nowMicros, write, answer })
       if (answersAtOnce) answer(done(1))
     }
-    return {
+    return fakeNode({
       write: (command, answer) => ask(command, answer),
       read: (answer) => ask(undefined, answer),
-      transferGate: { mayBegin: () => true },
-      hold: () => {
-        throw new Error("clients do not ask for it")
-      },
-      endHold: () => {},
-      snapshot: () => {
-        throw new Error("clients do not ask for it")
-      },
-      changeMembers: () => {
-        throw new Error("clients do not ask for it")
-      },
-      transfer: () => {
-        throw new Error("clients do not ask for it")
-      },
-      historyId: () => "one",
       state: () => {
         const term = this.leads[node]
         return term === undefined ? state : { ...state, role: "Leader", term }
-      },
-      features: { level: () => 1, logged: () => 1, membersBlocking: () => [] },
-      status: () => {
-        throw new Error("clients do not ask for it")
-      },
-      drain: Effect.die("clients do not ask for it"),
-      stopped: Effect.die("clients do not ask for it")
-    }
+      }
+    })
   }
 
   schedule(...operations: ReadonlyArray<Operation>): this {

@@ -58,7 +58,7 @@ export class LocalReadOracle {
       if (this.#lastTicks[number]?.node !== node) this.#changes.watch(replica)
       this.#noteTick(number, node)
       this.#waits.observe(number, node.state())
-      if (node.wouldReadNow?.("local", NO_KEYS) === undefined) continue
+      if (node.wouldReadNow("local", NO_KEYS) === undefined) continue
       reader = host
       this.#checkTerm(node.state())
       if (replica.appliedIndex < this.#world.known.index) this.#checkWrites(host.id, node, replica)
@@ -69,10 +69,10 @@ export class LocalReadOracle {
   /** Checks a node that has not applied all committed commands. */
   #checkWrites(id: string, node: Node["Type"], replica: Replica): void {
     const isWrong = (changed: KeyChanges.Changed): boolean => {
-      const nowMillis = node.wouldReadNow?.("local", [changed.key])
+      const nowMillis = node.wouldReadNow("local", [changed.key])
       return nowMillis !== undefined && !KeyChanges.hasExpired(replica, changed, nowMillis)
     }
-    const key = node.wouldReadNow?.("local") === undefined
+    const key = node.wouldReadNow("local") === undefined
       ? this.#changes.outdated(replica).find(isWrong)?.key
       : "any key"
     if (key === undefined) return
