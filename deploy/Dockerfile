@@ -1,7 +1,7 @@
 # Build it in the folder of the installed package, or in a clone after `npm run build`:
 #
 #   docker build --file deploy/Dockerfile --tag raftcache:0.12.0 .
-ARG BASE=docker.io/library/node:24-slim
+ARG BASE=docker.io/library/node:26-slim
 FROM $BASE
 
 # The command is bundled, and needs no other package.

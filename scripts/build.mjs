@@ -93,7 +93,7 @@ const common = {
   allowOverwrite: true,
   bundle: true,
   platform: "node",
-  target: "node20",
+  target: "node26",
   legalComments: "none",
   // Node.js prints the whole line in which an uncaught error was made.
   lineLimit: 120,

@@ -30,7 +30,7 @@ const formatterOf = (plugin, settings) => {
 }
 
 const code = formatterOf(typescript, {
-  semiColons: "asi",
+  semicolons: "asi",
   quoteStyle: "alwaysDouble",
   trailingCommas: "never",
   operatorPosition: "maintain",

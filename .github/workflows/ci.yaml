@@ -16,7 +16,7 @@ jobs:
     timeout-minutes: ${{ github.event_name == 'schedule' && 330 || 90 }}
     # The steps run as root on Debian 12, whose Redis is the one that replies are compared with.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Tests make network namespaces and mount small disks, and need orphans to be reaped.
       options: --privileged --init
     steps:
@@ -40,9 +40,9 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { os: macos-latest, node: 22 }
-          - { os: windows-latest, node: 22 }
-          - { os: ubuntu-latest, node: "lts/*" }
+          - { os: macos-latest, node: 26 }
+          - { os: windows-latest, node: 26 }
+          - { os: ubuntu-latest, node: latest }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

@@ -8,7 +8,7 @@ export type TlsVersion = "TLSv1" | "TLSv1.1" | "TLSv1.2" | "TLSv1.3"
 /** A `Buffer` where the types of Node.js are installed. */
 type Bytes = typeof globalThis extends { Buffer: { alloc(size: number): infer B } } ? B : Uint8Array
 
-type Names = Record<"C" | "CN" | "L" | "O" | "OU" | "ST", string>
+type Names = Partial<Record<"C" | "CN" | "L" | "O" | "OU" | "ST", string | Array<string>>>
 
 /** As in `node:tls`, whose types an application need not have. */
 export interface PeerCertificate {

@@ -17,7 +17,7 @@ interface Published {
   error?: Tracing.Failure
 }
 
-const channel = tracingChannel<unknown, Published>("raftcache:command")
+const channel = tracingChannel<Published>("raftcache:command")
 
 export const hasSubscribers = (): boolean => channel.hasSubscribers
 

@@ -7,7 +7,7 @@
  */
 import { Effect, FiberRef, Layer } from "effect"
 import type { Scheduler } from "effect"
-import { AsyncLocalStorage, AsyncResource } from "node:async_hooks"
+import { AsyncResource } from "node:async_hooks"
 
 const capture = (): AsyncResource => new AsyncResource("raftcache", { requireManualDestroy: true })
 
@@ -30,25 +30,6 @@ export const bind = <A>(callback: (value: A) => void): (value: A) => void => {
 export const current = (): <A>(work: () => A) => A => {
   const context = capture()
   return (work) => context.runInAsyncScope(work)
-}
-
-/** Is enabled only while it has a value, because before Node.js 24 it slows down every promise. */
-export class Variable<A> {
-  readonly #storage = new AsyncLocalStorage<A>()
-  #running = 0
-
-  get(): A | undefined {
-    return this.#storage.getStore()
-  }
-
-  async within<B>(value: A, work: () => Promise<B>): Promise<B> {
-    this.#running++
-    try {
-      return await this.#storage.run(value, work)
-    } finally {
-      if (--this.#running === 0) this.#storage.disable()
-    }
-  }
 }
 
 /** Calls `start` in nobody's context, which its timers and sockets then inherit. */

@@ -239,10 +239,6 @@ const openSocket = (folder: string, location: SocketLocation, name: string) =>
     return { closeSocket }
   })
 
-/**
- * Not with `rm`, which calls `lstat`. After any `stat` of a socket, Node.js 20 and 22 resolve the
- * next module without following its links (nodejs/node#51142), which fails under pnpm.
- */
 const removeSocket = (folder: string, path: string): Effect.Effect<void, DiskError> =>
   Effect.catchIf(
     attempt(folder, () => FileSystem.unlink(path)),

@@ -165,7 +165,7 @@ const acceptorOf = (
  * to create a socket for a handle.
  */
 interface SocketInternals {
-  _handle?: { readonly fd?: number } | null
+  _handle?: (Net.BoundSocket & { readonly fd?: number }) | null
 }
 
 /**

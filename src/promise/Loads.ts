@@ -1,15 +1,15 @@
 /** Calls the functions `load` and `loadMany` of a loading cache with promises. */
 import { Either, Exit } from "effect"
+import { AsyncLocalStorage } from "node:async_hooks"
 import type { Call, Values } from "../access/loading/Ports.js"
 import * as Loading from "../api/Loading.js"
 import type { Settings } from "../cache/cached/Settings.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import type { CachedOptions, LoadContext } from "./Cached.js"
 
-const running = new AsyncContext.Variable<Loading.Load>()
+const running = new AsyncLocalStorage<Loading.Load>()
 
 /** The load in which the caller runs, if there is one. It may have ended. */
-export const current = (): Loading.Load | undefined => running.get()
+export const current = (): Loading.Load | undefined => running.getStore()
 
 /** A load that never reads its signal cannot be aborted, so its result is good in any case. */
 const contextOf = (load: Loading.Load): LoadContext => {
@@ -41,6 +41,6 @@ export const of =
     if (caller !== undefined) {
       Object.assign(context, { [Loading.caller]: caller, [Loading.load]: own })
     }
-    const values = caller === undefined ? running.within(own, work) : work()
+    const values = caller === undefined ? running.run(own, work) : work()
     values.then(answer, (error: unknown) => answer(Exit.die(error)))
   }

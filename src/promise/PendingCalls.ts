@@ -5,12 +5,12 @@
  * counts as a `loading` call.
  */
 import { Exit } from "effect"
+import { AsyncLocalStorage } from "node:async_hooks"
 import type { Call } from "../access/loading/Ports.js"
 import type { Track } from "../api/Stores.js"
 import * as CacheError from "../cache/CacheError.js"
 import type { Requests } from "../cache/Requests.js"
 import { CLOSED } from "../connect/client/Session.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import * as Loads from "./Loads.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 
@@ -23,7 +23,7 @@ export type Kind = "plain" | "loading"
 export class PendingCalls {
   readonly #requests: Requests
   readonly #counts: Record<Kind, number> = { plain: 0, loading: 0 }
-  readonly #computing = new AsyncContext.Variable<object>()
+  readonly #computing = new AsyncLocalStorage<object>()
   /** The loads and computations of this cache that have not ended. */
   readonly #running = new WeakSet<object>()
   readonly #operations = new Set<Promise<unknown>>()
@@ -87,7 +87,7 @@ export class PendingCalls {
   compute<A>(work: () => Promise<A>): Promise<A> {
     if (this.#requests.local !== undefined) return work()
     this.#running.add(work)
-    return this.#computing.within(work, work).finally(() => this.#running.delete(work))
+    return this.#computing.run(work, async () => await work()).finally(() => this.#running.delete(work))
   }
 
   /** Runs the loads of a loading cache. */
@@ -139,6 +139,6 @@ export class PendingCalls {
   }
 
   #isInLoad(): boolean {
-    return [Loads.current(), this.#computing.get()].some((each) => each && this.#running.has(each))
+    return [Loads.current(), this.#computing.getStore()].some((each) => each && this.#running.has(each))
   }
 }

@@ -1,4 +1,4 @@
-/** Loads modules of the tests into a benchmark. Node.js 20 cannot load TypeScript by itself. */
+/** Loads modules of the tests into a benchmark. Node.js does not resolve their `.js` imports. */
 import { buildSync } from "esbuild"
 import { fileURLToPath } from "node:url"
 

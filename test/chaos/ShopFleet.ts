@@ -50,10 +50,7 @@ await fleet.heal()
 
 export const problems: Array<string> = []
 
-/**
- * Undefined if the request has to be sent again. It avoids `fetch`: in Node 20, the first calls of
- * a process may never settle if their server is killed.
- */
+/** Undefined if the request has to be sent again. */
 export const send = <A>(shop: number, method: string, path: string, session = "") =>
   new Promise<IncomingMessage>((resolve, reject) => {
     const headers = { authorization: session }

@@ -66,7 +66,7 @@ try {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     logLevel: "warning"
   })
   const words = [outfile, join(root, "dist/main.js"), folder, ...process.argv.slice(2)]

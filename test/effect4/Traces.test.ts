@@ -71,7 +71,7 @@ describe("the tracing channel", () => {
 
   it("publishes all events within a store that is bound to start", async () => {
     await using cache = await openMemory()
-    const { start } = tracingChannel<string, Request>("raftcache:command")
+    const { start } = tracingChannel<Request, string>("raftcache:command")
     start.bindStore(caller, ({ command }) => command)
     onTestFinished(() => void start.unbindStore(caller))
     const { events } = listen()

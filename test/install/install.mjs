@@ -165,7 +165,7 @@ const checkDefaults = async (parent, source) => {
 
 const CHECKERS = [
   "@arethetypeswrong/cli@0.18.5",
-  "@types/node@20.19.25",
+  "@types/node@26.6.13",
   "publint@0.3.25",
   "typescript@5.9.3"
 ]

@@ -1,9 +1,8 @@
 /**
- * Runs `npm test` and some longer tests on each version of Node.js that the package supports: on the
- * oldest, on the later ones with long-term support, and on the newest. The npm package `node`
- * brings them.
+ * Runs `npm test` and some longer tests on the oldest version of Node.js that the package supports,
+ * and on the newest. The npm package `node` brings them.
  *
- *   npm run test:versions -- [--quick] [VERSION...]     with --quick, only `npm test`
+ *   npm run test:versions -- [VERSION...]
  */
 import { execFileSync, spawnSync } from "node:child_process"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
@@ -11,12 +10,9 @@ import { tmpdir } from "node:os"
 import { delimiter, dirname, join } from "node:path"
 import { parseArgs } from "node:util"
 
-const { positionals, values: { quick } } = parseArgs({
-  allowPositionals: true,
-  options: { quick: { type: "boolean" } }
-})
+const { positionals } = parseArgs({ allowPositionals: true })
 
-const VERSIONS = positionals.length > 0 ? positionals : ["20.19", "22", "24", "latest"]
+const VERSIONS = positionals.length > 0 ? positionals : ["26.0", "latest"]
 
 /** The longer tests that depend on Node.js itself: sockets, files, modules and the built program. */
 const TESTS = [
@@ -40,7 +36,7 @@ const LONGER = [
   "--project=client",
   ...TESTS
 ]
-const COMMANDS = [["npm", "test"], ...quick ? [] : [LONGER]]
+const COMMANDS = [["npm", "test"], LONGER]
 
 const install = (folder, version) => {
   writeFileSync(join(folder, "package.json"), "{}")

@@ -197,7 +197,7 @@ describe("a port with TLS", () => {
     const relay = Net.createServer({ allowHalfOpen: true }, (near) => {
       const far = Net.connect({ host, port: server.port, allowHalfOpen: true })
       for (const each of [near, far]) {
-        each.on("data", (bytes) => wire.push(bytes)).on("error", () => {})
+        each.on("data", (bytes: Buffer) => wire.push(bytes)).on("error", () => {})
       }
       near.pipe(far)
       far.pipe(near)

@@ -79,7 +79,7 @@ export const withSimulator = async <A>(
       bundle: true,
       platform: "node",
       format: "esm",
-      target: "node20",
+      target: "node26",
       logLevel: "error",
       plugins: mutant === undefined ? [] : [mutation(mutant, root)]
     })

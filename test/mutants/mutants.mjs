@@ -4,7 +4,7 @@
  *
  *   npm run mutants -- [--only ID,ID] [--no-search] [--seeds N] [--minutes N] [--workers N]
  *
- * The rest of it is TypeScript, which Node 20 does not run: it is bundled first.
+ * The rest of it is TypeScript, whose `.js` imports Node.js does not resolve: it is bundled first.
  */
 import { build } from "esbuild"
 import { mkdtempSync, rmSync } from "node:fs"
@@ -33,7 +33,7 @@ try {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     plugins: [tools]
   })
   const { main } = await import(pathToFileURL(outfile).href)

@@ -38,7 +38,7 @@ const ask = (port: number, ...requests: ReadonlyArray<ReadonlyArray<string>>): P
     let [sizeBytes, end] = [0, ""]
     socket.on("error", reject)
     socket.on("end", () => reject(new Error(`closed after ${sizeBytes} bytes of replies`)))
-    socket.on("data", (bytes) => {
+    socket.on("data", (bytes: Buffer) => {
       sizeBytes += bytes.length
       end = (end + bytes.subarray(-END_BYTES).toString("latin1")).slice(-END_BYTES)
       if (!end.endsWith(PONG)) return

@@ -13,11 +13,11 @@ export const relay = async (
   const server = Net.createServer((near) => {
     const far = Net.connect(to)
     for (const [one, other] of [[near, far], [far, near]] as const) {
-      one.on("error", () => other.destroy()).on("data", (bytes) => passed.push(bytes))
+      one.on("error", () => other.destroy()).on("data", (bytes: Buffer) => passed.push(bytes))
       if (delayMillis === 0) one.pipe(other)
       else {
         one.setNoDelay()
-          .on("data", (bytes) => setTimeout(() => other.write(bytes), delayMillis))
+          .on("data", (bytes: Buffer) => setTimeout(() => other.write(bytes), delayMillis))
           .on("end", () => setTimeout(() => other.end(), delayMillis))
       }
     }

@@ -47,7 +47,7 @@ export const bundle = (folder: string, ...more: ReadonlyArray<string>): string =
     splitting: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     // For the CommonJS modules behind --http.
     banner: {
       js: `var require = process.getBuiltinModule("module").createRequire(import.meta.url);`

@@ -54,7 +54,7 @@ export class RespClient {
 
   private constructor(socket: Net.Socket) {
     this.#socket = socket
-    socket.on("data", (bytes) => this.#take(bytes))
+    socket.on("data", (bytes: Buffer) => this.#take(bytes))
     socket.on("error", (error) => this.#end(error.message))
     socket.on("close", () => this.#end("closed by the server"))
   }

@@ -125,7 +125,7 @@ describe("nodes with a secret", () => {
     const { nodes: [n1], ports } = await nodesOf(withSecret(), [])
     const received: Array<Buffer> = []
     const n2 = Tls.createServer(pem, (socket) => {
-      socket.on("error", () => {}).on("data", (bytes) => received.push(bytes))
+      socket.on("error", () => {}).on("data", (bytes: Buffer) => received.push(bytes))
     })
     await once(n2.listen(ports[1], host), "listening")
     onTestFinished(() => void n2.close())

@@ -95,12 +95,9 @@ describe("an embedded node", () => {
   it.each([[[]], [["--allow-fs-write=*"]], [["--allow-fs-write=*", "--allow-worker"]]])(
     "names the permission model of Node.js, and not the disk: %j",
     async (allowed) => {
-      const known = ["--permission", "--experimental-permission", "--allow-net"]
-        .filter((flag) => process.allowedNodeEnvironmentFlags.has(flag))
-      const flags = known.includes("--permission") ? known.filter((it) => !/exp/.test(it)) : known
+      const flags = ["--permission", "--allow-net"]
       const program = await opening() +
         `await open(options).then((cache) => (console.log("runs"), cache.close()), print)`
-      // Older versions of Node.js permit fsync.
       expect(
         await printedBy(application(), program, [
           ...flags,
@@ -108,7 +105,7 @@ describe("an embedded node", () => {
           ...allowed
         ])
       )
-        .toMatch(/^runs$|^Failed The permission model .* use connect\.$/)
+        .toMatch(/^Failed The permission model .* use connect\.$/)
     }
   )
 })

@@ -19,7 +19,7 @@ const answerTo = (port: number, hello: Uint8Array): Promise<Uint8Array> =>
     const splitter = new Frame.Splitter()
     const socket = Net.connect(port, "127.0.0.1")
     socket.on("error", reject)
-    socket.on("data", (piece) => {
+    socket.on("data", (piece: Buffer) => {
       splitter.feed(new Uint8Array(piece), resolve)
     })
     socket.on("close", () => reject(new Error("there was no answer")))

@@ -76,17 +76,17 @@ class Row extends Schema.Class<Row>("Row")({ id: Schema.Number }) {}
 it.each([["Option", Option.some(1)], ["Row", new Row({ id: 1 })]])(
   "cached names the class %s that it cannot store, and the option schema",
   async (name, value) => {
-    const onError = vi.fn()
+    const onError = vi.fn<(error: unknown) => void>()
     const load = () => Effect.succeed({ found: value })
     const values = RaftCache.cached({ prefix: "row:", ttl: "5m", load, onError })
     await Effect.runPromise(Effect.provide(values.get(1), RaftCache.layerMemory))
-    expect(onError.mock.calls[0]![0].message)
+    expect((onError.mock.calls[0]![0] as Error).message)
       .toMatch(new RegExp(`^value.found is an instance of ${name}\\. .*the option schema$`))
   }
 )
 
 it("openMemory passes its warnings to log", async () => {
-  const log = vi.fn()
+  const log = vi.fn<(told: unknown) => void>()
   const own = await openMemory({ log })
   await own.cached({ prefix: "row:", ttl: "5m", load: async () => new Row({ id: 1 }) }).get(1)
   await own.close()

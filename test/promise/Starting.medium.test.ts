@@ -43,7 +43,7 @@ it("with wait: false, a state machine opens without a quorum", async () => {
     part: json<number>(),
     apply: (state: number, add: number) => [state + add, state + add] as const,
     snapshot: (state: number) => [state],
-    restore: ([state]: ReadonlyArray<number>) => state!
+    restore: ([state]: Iterable<number>) => state!
   }
   const peers = [`n1=${await address()}`, `n2=${await address()}`]
   const counter = await kept(
@@ -56,7 +56,7 @@ it("the holder of a lease is in CLIENT LIST, beside its name, and once in its ow
   const at = await address()
   const port = Number(at.split(":")[1])
   await kept(open({ id: "n1", peers: "n1=127.0.0.1:0", data: folder(), redis: { port }, log }))
-  const told = vi.fn()
+  const told = vi.fn<(line: unknown) => void>()
   const worker = await kept(connect({ at, name: "billing-7", log: told }))
   await worker.getOrSet("a", () => "a claim is no lock", { ttl: "1m" })
   expect(told).not.toHaveBeenCalled()

@@ -86,7 +86,7 @@ const bundle = async (tree, outfile) => {
     bundle: true,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     sourcemap: "external",
     sourcesContent: false,
     logLevel: "silent"

@@ -15,7 +15,7 @@ const ofDisk = (read: (disk: StatsFs) => number | undefined) => ({ folder }: Sou
   return space && read(space)
 }
 
-/** Blocks are counted in units of `frsize`, which older versions of Node.js do not report. */
+/** Blocks are counted in units of `frsize`, which Bun and Deno may not report. */
 const diskBytes = (blocks: "bavail" | "blocks") =>
   ofDisk((disk: StatsFs & { frsize?: number }) => disk[blocks] * (disk.frsize || disk.bsize))
 

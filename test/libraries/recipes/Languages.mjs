@@ -41,7 +41,7 @@ const COMPILED = {
       await run("mvn", ["-q", "-B", DEPENDENCIES, epoll, "-Dmdep.outputFile=jars"], options)
       const path = ["-cp", `${folder}:${readFileSync(join(folder, "jars"), "utf8")}`]
       const sources = readdirSync(folder).filter((name) => name.endsWith(".java"))
-      await run("javac", [...path, ...sources], options)
+      await run("javac", ["--release", "25", ...path, ...sources], options)
       return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", ...path, "Clients"]
     }
   }

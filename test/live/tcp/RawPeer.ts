@@ -50,7 +50,7 @@ const wrap = (socket: Net.Socket): Effect.Effect<RawPeer> =>
     const splitter = new Frame.Splitter()
     splitter.takesNotes = true
     let skipped = 0
-    socket.on("data", (piece) => {
+    socket.on("data", (piece: Buffer) => {
       splitter.feed(
         new Uint8Array(piece),
         (payload) => void (skipped > 0 ? skipped-- : payloads.unsafeOffer(payload)),

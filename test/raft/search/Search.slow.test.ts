@@ -49,7 +49,7 @@ const bundled = async (bug?: Mutant): Promise<typeof Searching> => {
     bundle: true,
     write: false,
     platform: "node",
-    target: "node20",
+    target: "node26",
     plugins: bug === undefined ? [] : [mutation(bug, root)]
   })
   const module = { exports: {} }

@@ -56,7 +56,7 @@ describe("faults at requests", () => {
       const seen = new Set<string>()
       const ask = async () => {
         const [socket, pieces] = [net.connect(80, "web"), [] as Array<Buffer>]
-        await once(socket.on("data", (it) => pieces.push(it)), "end").catch(() => {})
+        await once(socket.on("data", (it: Buffer) => pieces.push(it)), "end").catch(() => {})
         const isWhole = pieces.join("") === "0123456789"
         seen.add(!isWhole ? "broken off" : pieces.length > 1 ? "in pieces" : "whole")
       }

@@ -139,7 +139,7 @@ export const replace = (route: Route): void => {
   for (const [name, value] of Object.entries(binding)) {
     if (/^[a-z]/.test(name)) replaceRequest(route, binding, name)
     if (!name.endsWith("Job")) continue
-    // Newer versions of Node.js read, write or copy whole files in one job.
+    // Node.js reads, writes or copies whole files in one job.
     route(
       Object(value).prototype,
       "run",

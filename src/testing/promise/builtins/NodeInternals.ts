@@ -56,7 +56,7 @@ export interface DisarmedTimeout {
 /** Call this and the next while Node.js makes the timer. */
 export const disarmTimeout = (real: NodeJS.Timeout): DisarmedTimeout => {
   const own = fitting<Timeout>(real, "_idleTimeout", "_repeat", "_timerArgs", "_onTimeout")
-  // Newer versions of Node.js drop the arguments when the real timer ends.
+  // Node.js drops the arguments when the real timer ends.
   const { _idleTimeout: millis, _timerArgs: given = [] } = own
   own._idleTimeout = NEVER_MILLIS
   return {

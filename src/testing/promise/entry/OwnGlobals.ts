@@ -25,7 +25,10 @@ const shadow = (name: string): void => {
   Reflect.defineProperty(globalThis, name, {
     configurable: true,
     get: () => holder() ? Reflect.get(holder()!, name) : value,
-    set: (given) => holder() ? Reflect.set(holder()!, name, given) : value = given
+    set: (given) => {
+      if (holder()) Reflect.set(holder()!, name, given)
+      else value = given
+    }
   })
 }
 
