@@ -12,8 +12,7 @@ import { basename, join } from "node:path"
 const REGISTRY = "promise-shared.cjs"
 
 /** Each `require` names its file, so that bundlers and the file tracing of Next.js find it. */
-const registryOf = (chunks) =>
-  `"use strict";
+const registryOf = (chunks) => `"use strict";
 const files = {
 ${chunks.map((name) => `  "${name}": () => require("./${name}.cjs")`).join(",\n")}
 };

@@ -2,8 +2,8 @@
  * The service `RaftCache`, and the types of its requests. The functions of this folder require
  * nothing but this service, so an effect that calls any number of them has only one requirement.
  */
-import { Context } from "effect"
 import type { Duration, Effect, Either, Option, Scope, Stream } from "effect"
+import { Context } from "effect"
 import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
 import type { Membership, Removed, Status } from "../node/Node.js"

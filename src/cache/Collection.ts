@@ -1,17 +1,17 @@
 /** Keys with a common prefix, whose values have a schema and are stored as JSON. */
-import { Chunk, Effect, Either, Option, Predicate, Stream } from "effect"
 import type { Schema } from "effect"
+import { Chunk, Effect, Either, Option, Predicate, Stream } from "effect"
 import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid, Undecodable } from "./CacheError.js"
-import { RaftCache } from "./CacheService.js"
 import type { DurationInput, Types, WriteOptions } from "./CacheService.js"
+import { RaftCache } from "./CacheService.js"
 import * as CallOptions from "./CallOptions.js"
-import * as Changes from "./Changes.js"
 import type { Change } from "./Changes.js"
-import * as CollectionCodec from "./CollectionCodec.js"
+import * as Changes from "./Changes.js"
 import type { Codec } from "./CollectionCodec.js"
+import * as CollectionCodec from "./CollectionCodec.js"
 import * as GetOrSet from "./GetOrSet.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Keys from "./Keys.js"
@@ -88,8 +88,11 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
     Either.flatMap(
       Arguments.keys(keys, nameOf),
       (names) =>
-        Lookup.andThen(KeyRequests.textsLookup(names), (texts) =>
-          Either.all(texts.map((text, at) => read(names[at]!.slice(prefix.length))(text))))
+        Lookup.andThen(
+          KeyRequests.textsLookup(names),
+          (texts) =>
+            Either.all(texts.map((text, at) => read(names[at]!.slice(prefix.length))(text)))
+        )
     )
   return {
     ...codec,
@@ -145,10 +148,15 @@ const entriesOf = <A>(
     Stream.map((key) => key.slice(prefix.length)),
     Stream.mapChunksEffect((chunk) => {
       const keys = Chunk.toReadonlyArray(chunk)
-      return Effect.map(getMany(keys), (values) =>
-        Chunk.fromIterable(values.flatMap((value, at) =>
-          Option.isSome(value) ? [[keys[at]!, value.value] as const] : []
-        )))
+      return Effect.map(
+        getMany(keys),
+        (values) =>
+          Chunk.fromIterable(
+            values.flatMap((value, at) =>
+              Option.isSome(value) ? [[keys[at]!, value.value] as const] : []
+            )
+          )
+      )
     })
   )
 
@@ -222,8 +230,10 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
       Stream.unwrap(Effect.map(nameOf(begin), (name) => entriesOf(prefix, name, getMany))),
     changes: (given) =>
       Stream.unwrap(
-        Effect.map(nameOf(""), (name) =>
-          Stream.mapEffect(Changes.changes(name, given), typed(prefix, decode)))
+        Effect.map(
+          nameOf(""),
+          (name) => Stream.mapEffect(Changes.changes(name, given), typed(prefix, decode))
+        )
       ),
     getAndTouch: (key, given = ttl) =>
       given === undefined

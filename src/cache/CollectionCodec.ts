@@ -5,8 +5,8 @@
  */
 import { Either, Schema } from "effect"
 import * as Arguments from "./Arguments.js"
-import { Undecodable } from "./CacheError.js"
 import type { Invalid } from "./CacheError.js"
+import { Undecodable } from "./CacheError.js"
 import type { CollectionOptions, SchemaOf } from "./Collection.js"
 import * as StoredJson from "./StoredJson.js"
 

@@ -3,8 +3,8 @@
  * a computation has none, so it must end with the node: quietly if the application has closed the
  * node, and with an error if the node was removed or its disk has failed.
  */
-import { Cause, Effect, Exit, Fiber, Predicate } from "effect"
 import type { Scope } from "effect"
+import { Cause, Effect, Exit, Fiber, Predicate } from "effect"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as CacheError from "./CacheError.js"
 import { Unavailable } from "./CacheError.js"

@@ -3,6 +3,7 @@
  * clients (kv/commands/PublishCommands.ts), so the subscribers of all nodes receive them in one
  * order. A subscriber receives each message at most once.
  */
+import type { ParseResult } from "effect"
 import {
   Deferred,
   Effect,
@@ -14,15 +15,14 @@ import {
   Scope,
   Stream
 } from "effect"
-import type { ParseResult } from "effect"
 import type { Rejected, Subscriber } from "../access/Access.js"
 import type * as Interfaces from "../api/Interfaces.js"
 import * as Command from "../contract/Command.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
+import type { Unavailable } from "./CacheError.js"
 import * as CacheError from "./CacheError.js"
 import { MessagesLost } from "./CacheError.js"
-import type { Unavailable } from "./CacheError.js"
 import type { Types } from "./CacheService.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as RequestOptions from "./RequestOptions.js"

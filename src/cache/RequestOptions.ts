@@ -1,6 +1,6 @@
 /** The options that an effect has for all of its requests, and the wait that they limit. */
-import { Context, Effect, Either } from "effect"
 import type { Fiber } from "effect"
+import { Context, Effect, Either } from "effect"
 import type { Cancel } from "../access/Access.js"
 import type * as Options from "../api/Options.js"
 import * as AsyncContext from "../live/AsyncContext.js"

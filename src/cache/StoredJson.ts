@@ -6,8 +6,8 @@
  * A schema may normalize a value once, for example trim a text or fill in a default. The normalized
  * value is then stored, so that all readers get the same, even if the default is a random id.
  */
-import { Effect, Either, Equal, ParseResult, Predicate, Schema } from "effect"
 import type { Utils } from "effect"
+import { Effect, Either, Equal, ParseResult, Predicate, Schema } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"

@@ -2,8 +2,8 @@
  * Shows the requests of the typed API on a tracing channel of Node.js, and as spans of the calling
  * effect (docs/monitoring.md). A request is known by the name of its command, and nothing else.
  */
-import { Cause, Clock, Effect, Exit, FiberRef, Option, Runtime } from "effect"
 import type { Tracer } from "effect"
+import { Cause, Clock, Effect, Exit, FiberRef, Option, Runtime } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
 import * as Tracing from "../api/Tracing.js"

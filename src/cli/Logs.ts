@@ -2,8 +2,8 @@
  * Logging of the command-line programs: one line per message, on stderr, so that stdout contains
  * only what the user asked for. An application that embeds the cache has its own loggers.
  */
-import { Effect, FiberRef, FiberRefs, Layer, Logger } from "effect"
 import type { LogLevel } from "effect"
+import { Effect, FiberRef, FiberRefs, Layer, Logger } from "effect"
 
 /** `logfmt` is `key=value` pairs. */
 export const formats = ["logfmt", "json"] as const

@@ -1,6 +1,6 @@
 /** A progress bar that is redrawn in place. It is shown only on a terminal. */
-import { Duration, Effect } from "effect"
 import type { Scope } from "effect"
+import { Duration, Effect } from "effect"
 
 /** The parts of an output stream that are used here; `process.stderr` has them. */
 export interface Terminal {

@@ -22,8 +22,8 @@ import * as Quorum from "../raft/election/Quorum.js"
 import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import type { NewMember } from "../raft/Event.js"
-import { Disk } from "../service/Disk.js"
 import type { DiskError } from "../service/Disk.js"
+import { Disk } from "../service/Disk.js"
 import * as Members from "../service/Members.js"
 import type { StorageError } from "../service/Storage.js"
 import * as Proposal from "../wire/Proposal.js"
@@ -273,19 +273,20 @@ const startCommand = (location: string, { address, id }: NewMember): string =>
 
 const print = (text: string) => Effect.sync(() => void process.stdout.write(text))
 
-const explainErrors = (location: string) =>
-<E extends { readonly _tag: string }>(
-  error: E | DiskError | StorageError
-): Exclude<E, DiskError> | StorageError | RecoverError => {
-  if (error._tag !== "DiskError") return error as Exclude<E, DiskError> | StorageError
-  const failure = error as DiskError
-  if (failure.reason === "ReadOnly" && failure.operation === "read") {
-    const why = StorageFailure.describe(failure.cause)
-    return new RecoverError({
-      message: `a file cannot be read (${why}). Run this command as a user who may read it`
-    })
+const explainErrors =
+  (location: string) =>
+  <E extends { readonly _tag: string }>(
+    error: E | DiskError | StorageError
+  ): Exclude<E, DiskError> | StorageError | RecoverError => {
+    if (error._tag !== "DiskError") return error as Exclude<E, DiskError> | StorageError
+    const failure = error as DiskError
+    if (failure.reason === "ReadOnly" && failure.operation === "read") {
+      const why = StorageFailure.describe(failure.cause)
+      return new RecoverError({
+        message: `a file cannot be read (${why}). Run this command as a user who may read it`
+      })
+    }
+    return failure.reason === "Locked"
+      ? inUse(location)
+      : StorageFailure.fromDisk(location)(failure)
   }
-  return failure.reason === "Locked"
-    ? inUse(location)
-    : StorageFailure.fromDisk(location)(failure)
-}

@@ -6,8 +6,8 @@ import * as Integer from "../base/bytes/Integer.js"
 import * as Latin1 from "../base/bytes/Latin1.js"
 import * as Command from "./Command.js"
 import * as Key from "./Key.js"
-import { indexesOf } from "./KeyPositions.js"
 import type { KeyPositions } from "./KeyPositions.js"
+import { indexesOf } from "./KeyPositions.js"
 import { tooLarge } from "./replies/ErrorTexts.js"
 
 type Logged = KeyPositions & { readonly name: string }

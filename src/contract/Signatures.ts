@@ -1,10 +1,10 @@
 /** Finds the command of a request for its sender, which does not run the command. */
 import * as Command from "./Command.js"
 import type { Key } from "./Key.js"
-import { indexesOf, NO_KEYS } from "./KeyPositions.js"
 import type { KeyPositions } from "./KeyPositions.js"
-import { kinds, rows } from "./SignatureTable.js"
+import { indexesOf, NO_KEYS } from "./KeyPositions.js"
 import type { Kind } from "./SignatureTable.js"
+import { kinds, rows } from "./SignatureTable.js"
 import { finderOf, keyAt } from "./Words.js"
 
 export interface Signature extends KeyPositions {

@@ -3,8 +3,8 @@
  * Effect 3 (cache/CacheError.ts).
  */
 import { Data, Effect } from "effect-4"
-import { RaftCacheError } from "../promise/index.js"
 import type { Code } from "../promise/index.js"
+import { RaftCacheError } from "../promise/index.js"
 
 interface Fields {
   readonly message: string

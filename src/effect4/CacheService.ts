@@ -2,8 +2,8 @@
  * The service `RaftCache` for Effect 4. It has the same fields as the service for Effect 3
  * (cache/CacheService.ts).
  */
-import { Context } from "effect-4"
 import type { Duration, Effect, Option, Result, Scope, Stream } from "effect-4"
+import { Context } from "effect-4"
 import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
 import type { MembersChange, Membership, Status } from "../promise/index.js"

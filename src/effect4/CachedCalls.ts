@@ -1,8 +1,8 @@
 /** `cachedCalls` for Effect 4 (docs/caching.md#cachedcalls). */
 import type { Effect, Scope } from "effect-4"
 import * as Shared from "../api/CachedCalls.js"
-import { cached } from "./Cached.js"
 import type { LoadingCache } from "./Cached.js"
+import { cached } from "./Cached.js"
 import type { DurationInput, RaftCache, ReadError } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 

@@ -14,9 +14,9 @@ import type {
   WriteOption
 } from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
-import { RaftCache } from "./CacheService.js"
-import * as CacheService from "./CacheService.js"
 import type { DurationInput, WriteOptions } from "./CacheService.js"
+import * as CacheService from "./CacheService.js"
+import { RaftCache } from "./CacheService.js"
 import { Interruption } from "./Interruption.js"
 import * as Spans from "./Spans.js"
 
@@ -115,8 +115,10 @@ export const entries = <V>(
   given: Iterable<Entry<V, WriteOptions>>
 ): Iterable<Entry<V, WriteOption>> =>
   typeof given === "object" && Predicate.isIterable(given)
-    ? Array.from(given, (entry) =>
-      Array.isArray(entry) ? [entry[0], entry[1], withMillis(entry[2])] : entry as never)
+    ? Array.from(
+      given,
+      (entry) => Array.isArray(entry) ? [entry[0], entry[1], withMillis(entry[2])] : entry as never
+    )
     : given
 
 /**
@@ -162,31 +164,37 @@ export const fromPromise = <C extends Code>() => <A>(body: (signal: AbortSignal)
  * close. An abort can come too late to keep the resource from being opened. So an interruption
  * waits for the result of `open`, and closes it.
  */
-export const acquire = <C extends Code>() =>
-<A>(
-  open: (signal: AbortSignal) => Promise<A>,
-  close: (resource: A) => Promise<void> | undefined
-): Effect.Effect<A, CacheError.Errors[C], Scope.Scope> =>
-  Effect.uninterruptibleMask((restore) =>
-    Effect.gen(function*() {
-      const scope = yield* Scope.fork(yield* Effect.scope)
-      const aborting = new AbortController()
-      const opened = (async () => open(aborting.signal))()
-      yield* Scope.addFinalizer(
-        scope,
-        Effect.promise(() => {
-          aborting.abort()
-          return opened.then(close, () => {})
-        })
-      )
-      const result = Effect.catch(
-        Effect.tryPromise({ try: () => opened, catch: (error) => error }),
-        (error) => aborting.signal.aborted ? Effect.interrupt : CacheError.fromPromise<C>(error)
-      )
-      return yield* Effect.onExit(restore(result), (exit) =>
-        Exit.isSuccess(exit) && exit.value !== undefined ? Effect.void : Scope.close(scope, exit))
-    })
-  )
+export const acquire =
+  <C extends Code>() =>
+  <A>(
+    open: (signal: AbortSignal) => Promise<A>,
+    close: (resource: A) => Promise<void> | undefined
+  ): Effect.Effect<A, CacheError.Errors[C], Scope.Scope> =>
+    Effect.uninterruptibleMask((restore) =>
+      Effect.gen(function*() {
+        const scope = yield* Scope.fork(yield* Effect.scope)
+        const aborting = new AbortController()
+        const opened = (async () => open(aborting.signal))()
+        yield* Scope.addFinalizer(
+          scope,
+          Effect.promise(() => {
+            aborting.abort()
+            return opened.then(close, () => {})
+          })
+        )
+        const result = Effect.catch(
+          Effect.tryPromise({ try: () => opened, catch: (error) => error }),
+          (error) => aborting.signal.aborted ? Effect.interrupt : CacheError.fromPromise<C>(error)
+        )
+        return yield* Effect.onExit(
+          restore(result),
+          (exit) =>
+            Exit.isSuccess(exit) && exit.value !== undefined
+              ? Effect.void
+              : Scope.close(scope, exit)
+        )
+      })
+    )
 
 const INTERRUPTS = { [Direct.interrupts]: true }
 
@@ -194,15 +202,16 @@ const INTERRUPTS = { [Direct.interrupts]: true }
  * Runs a call of `raftcache/promise` with the options that `withRequestOptions` has set. `C` are
  * the codes of the errors with which the call can fail.
  */
-export const call = <C extends Code = Writing>() =>
-<A>(
-  body: (options: ReadOptions) => Promise<A>,
-  reads?: ReadMode
-) =>
-  Effect.flatMap(
-    optionsOf(reads),
-    (options) => fromPromise<C>()((signal) => body({ ...options, ...INTERRUPTS, signal }))
-  )
+export const call =
+  <C extends Code = Writing>() =>
+  <A>(
+    body: (options: ReadOptions) => Promise<A>,
+    reads?: ReadMode
+  ) =>
+    Effect.flatMap(
+      optionsOf(reads),
+      (options) => fromPromise<C>()((signal) => body({ ...options, ...INTERRUPTS, signal }))
+    )
 
 /**
  * Like `call`, for one request to the node. An interruption only ends the wait.
@@ -225,18 +234,19 @@ const settled = <C extends Code, A>(
   })
 
 /** Like `call`, for a read of `raftcache/promise` that may be direct. */
-export const read = <C extends Code = Reading>() =>
-<Keys, A>(
-  method: Direct.WithSync<[keys: Keys, options?: ReadOptions], A>,
-  keys: Keys,
-  reads: ReadMode | undefined
-): Effect.Effect<A, CacheError.Errors[C]> =>
-  Effect.flatMap(optionsOf(reads), (options) => {
-    const direct = method[Direct.sync]?.(keys, options)
-    if (direct !== undefined) return Effect.succeed(direct.value)
-    const interruption = new Interruption()
-    return settled<C, A>(method(keys, { signal: interruption.signal, ...options }), interruption)
-  })
+export const read =
+  <C extends Code = Reading>() =>
+  <Keys, A>(
+    method: Direct.WithSync<[keys: Keys, options?: ReadOptions], A>,
+    keys: Keys,
+    reads: ReadMode | undefined
+  ): Effect.Effect<A, CacheError.Errors[C]> =>
+    Effect.flatMap(optionsOf(reads), (options) => {
+      const direct = method[Direct.sync]?.(keys, options)
+      if (direct !== undefined) return Effect.succeed(direct.value)
+      const interruption = new Interruption()
+      return settled<C, A>(method(keys, { signal: interruption.signal, ...options }), interruption)
+    })
 
 /** The cache of `raftcache/promise` to which the service `RaftCache` passes its calls. */
 export const cache: Effect.Effect<PromiseCache, never, RaftCache> = Effect.flatMap(
@@ -255,11 +265,12 @@ export const cache: Effect.Effect<PromiseCache, never, RaftCache> = Effect.flatM
 )
 
 /** Like `call`, but also passes the cache of the service `RaftCache` to `body`. */
-export const request = <C extends Code = Writing>() =>
-<A>(
-  body: (cache: PromiseCache, options: ReadOptions) => Promise<A>,
-  reads?: ReadMode
-) => Effect.flatMap(cache, (found) => call<C>()((options) => body(found, options), reads))
+export const request =
+  <C extends Code = Writing>() =>
+  <A>(
+    body: (cache: PromiseCache, options: ReadOptions) => Promise<A>,
+    reads?: ReadMode
+  ) => Effect.flatMap(cache, (found) => call<C>()((options) => body(found, options), reads))
 
 /** Carries the failure of an effect of the application through a promise. */
 export class Failed<E> {
@@ -281,32 +292,33 @@ export type Run<E, R> = <A>(effect: Effect.Effect<A, E, R>, signal: AbortSignal)
  * Like `request`, for calls that run effects of the application, with `run`. Ends only after the
  * effects that the call has aborted have ended.
  */
-export const requestRunning = <C extends Code, E, R>() =>
-<A>(
-  body: (cache: PromiseCache, options: ReadOptions, run: Run<E, R>) => Promise<A>
-): Effect.Effect<A, E | CacheError.Errors[C], R | RaftCache> =>
-  Effect.gen(function*() {
-    const start = Effect.runPromiseExitWith(yield* Effect.context<R>())
-    let last: { readonly signal: AbortSignal; readonly ended: Promise<unknown> } | undefined
-    const run: Run<E, R> = async (effect, signal) => {
-      const ended = start(effect, { signal })
-      last = { signal, ended }
-      const exit = await ended
-      if (Exit.isSuccess(exit)) return exit.value
-      throw new Failed(exit.cause)
-    }
-    const exit = yield* request<C>()(async (cache, options): Promise<Exit.Exit<A, E>> => {
-      try {
-        return Exit.succeed(await body(cache, options, run))
-      } catch (error) {
-        if (error instanceof Failed) return Exit.failCause(error.cause as Cause.Cause<E>)
-        throw error
-      } finally {
-        if (last?.signal.aborted === true) await last.ended
+export const requestRunning =
+  <C extends Code, E, R>() =>
+  <A>(
+    body: (cache: PromiseCache, options: ReadOptions, run: Run<E, R>) => Promise<A>
+  ): Effect.Effect<A, E | CacheError.Errors[C], R | RaftCache> =>
+    Effect.gen(function*() {
+      const start = Effect.runPromiseExitWith(yield* Effect.context<R>())
+      let last: { readonly signal: AbortSignal; readonly ended: Promise<unknown> } | undefined
+      const run: Run<E, R> = async (effect, signal) => {
+        const ended = start(effect, { signal })
+        last = { signal, ended }
+        const exit = await ended
+        if (Exit.isSuccess(exit)) return exit.value
+        throw new Failed(exit.cause)
       }
+      const exit = yield* request<C>()(async (cache, options): Promise<Exit.Exit<A, E>> => {
+        try {
+          return Exit.succeed(await body(cache, options, run))
+        } catch (error) {
+          if (error instanceof Failed) return Exit.failCause(error.cause as Cause.Cause<E>)
+          throw error
+        } finally {
+          if (last?.signal.aborted === true) await last.ended
+        }
+      })
+      return yield* exit
     })
-    return yield* exit
-  })
 
 /** Like `fromPromise`, for an `AsyncIterable`. */
 export const fromIterable = <C extends Code>() => <A>(iterable: AsyncIterable<A>) =>
@@ -315,12 +327,13 @@ export const fromIterable = <C extends Code>() => <A>(iterable: AsyncIterable<A>
   )
 
 /** Like `request`, for calls that return an `AsyncIterable`, which becomes a stream. */
-export const stream = <C extends Code = Reading>() =>
-<A>(
-  body: (cache: PromiseCache, options: ReadOptions) => AsyncIterable<A>
-) =>
-  Stream.unwrap(Effect.gen(function*() {
-    const found = yield* cache
-    const options = yield* optionsOf(undefined)
-    return fromIterable<C>()(body(found, options))
-  }))
+export const stream =
+  <C extends Code = Reading>() =>
+  <A>(
+    body: (cache: PromiseCache, options: ReadOptions) => AsyncIterable<A>
+  ) =>
+    Stream.unwrap(Effect.gen(function*() {
+      const found = yield* cache
+      const options = yield* optionsOf(undefined)
+      return fromIterable<C>()(body(found, options))
+    }))

@@ -4,17 +4,17 @@
 import { Effect, Option, Result } from "effect-4"
 import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
-import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
+import { RaftCacheError } from "../promise/index.js"
 import * as CacheError from "./CacheError.js"
 import type { DurationInput, Types } from "./CacheService.js"
 import * as Calls from "./Calls.js"
 import { optional } from "./Calls.js"
 import * as GetOrSet from "./GetOrSet.js"
-import * as StandardSchema from "./StandardSchema.js"
 import type { SchemaOf } from "./StandardSchema.js"
-import * as Transactions from "./Transaction.js"
+import * as StandardSchema from "./StandardSchema.js"
 import type { Transaction } from "./Transaction.js"
+import * as Transactions from "./Transaction.js"
 
 /** Options of `collection`. */
 export interface CollectionOptions<A> extends Options.Collection<DurationInput, SchemaOf<A>> {}
@@ -28,17 +28,18 @@ export interface Collection<A>
  * Runs `body`. If `body` throws a `RaftCacheError`, returns the error as a failure. `C` is the
  * union of the possible error codes.
  */
-const attempt = <C extends Promised.Code>() =>
-<A>(
-  body: () => A
-): Result.Result<A, CacheError.Errors[C]> => {
-  try {
-    return Result.succeed(body())
-  } catch (error) {
-    if (!(error instanceof RaftCacheError)) throw error
-    return Result.fail(CacheError.of<C>(error))
+const attempt =
+  <C extends Promised.Code>() =>
+  <A>(
+    body: () => A
+  ): Result.Result<A, CacheError.Errors[C]> => {
+    try {
+      return Result.succeed(body())
+    } catch (error) {
+      if (!(error instanceof RaftCacheError)) throw error
+      return Result.fail(CacheError.of<C>(error))
+    }
   }
-}
 
 type Reading = Calls.Reading | "Undecodable"
 type Changing = Reading | "UnknownOutcome"

@@ -1,8 +1,8 @@
 /**
  * Reads a value, or computes and stores it, for Effect 4.
  */
-import { Effect } from "effect-4"
 import type { Scope } from "effect-4"
+import { Effect } from "effect-4"
 import * as Direct from "../api/Direct.js"
 import type * as Options from "../api/Options.js"
 import type * as Promised from "../promise/index.js"

@@ -8,8 +8,8 @@ import { Invalid } from "./CacheError.js"
 import type { RaftCache } from "./CacheService.js"
 import type { Service, WriteError } from "./CacheService.js"
 import * as Keys from "./Keys.js"
-import { transaction } from "./Transaction.js"
 import type { Transaction } from "./Transaction.js"
+import { transaction } from "./Transaction.js"
 
 /** Options of a store that keeps its entries in the cache. */
 export interface StoreOptions {

@@ -2,17 +2,17 @@
  * Leases for Effect 4: locks that end by themselves if their process dies or is cut off from the
  * cluster.
  */
-import { Effect, Option } from "effect-4"
 import type { Scope } from "effect-4"
+import { Effect, Option } from "effect-4"
 import type * as Shared from "../api/Options.js"
 import * as Tracing from "../api/Tracing.js"
-import { RaftCacheError } from "../promise/index.js"
 import type * as Promised from "../promise/index.js"
-import * as CacheError from "./CacheError.js"
+import { RaftCacheError } from "../promise/index.js"
 import type { LeaseLost } from "./CacheError.js"
+import * as CacheError from "./CacheError.js"
 import type { DurationInput, RaftCache, ReadError } from "./CacheService.js"
-import * as Calls from "./Calls.js"
 import type { Reading } from "./Calls.js"
+import * as Calls from "./Calls.js"
 
 export type { Grant } from "../promise/index.js"
 
@@ -74,11 +74,12 @@ const keep = (
     return Option.map(Option.fromUndefinedOr(held), heldOf)
   })
 
-const workOf = <A, E, R>(
-  work: (lease: Held) => Effect.Effect<A, E, R>,
-  run: Calls.Run<E, R>
-): Promised.Work<A> =>
-(lease) => run(Effect.suspend(() => work(heldOf(lease))), lease.lost)
+const workOf =
+  <A, E, R>(
+    work: (lease: Held) => Effect.Effect<A, E, R>,
+    run: Calls.Run<E, R>
+  ): Promised.Work<A> =>
+  (lease) => run(Effect.suspend(() => work(heldOf(lease))), lease.lost)
 
 /**
  * Waits for a lease, in the order of the requests, and holds it until the scope closes.

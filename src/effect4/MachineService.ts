@@ -2,8 +2,8 @@
 import { Context } from "effect-4"
 import type * as Api from "../api/Machine.js"
 import type * as Promised from "../promise/index.js"
-import * as StandardSchema from "./StandardSchema.js"
 import type { SchemaOf } from "./StandardSchema.js"
+import * as StandardSchema from "./StandardSchema.js"
 
 /** The definition of a state machine, which is passed to `StateMachine.make`. */
 export interface Definition<Name extends string, State, Command, Answer, Part>

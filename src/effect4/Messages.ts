@@ -6,8 +6,8 @@ import type * as Interfaces from "../api/Interfaces.js"
 import type * as Promised from "../promise/index.js"
 import type { Types } from "./CacheService.js"
 import * as Calls from "./Calls.js"
-import * as StandardSchema from "./StandardSchema.js"
 import type { SchemaOf } from "./StandardSchema.js"
+import * as StandardSchema from "./StandardSchema.js"
 
 /** A named channel, for values of type `A`. */
 export interface Channel<A> extends Interfaces.Channel<Types, A, never> {}

@@ -10,16 +10,16 @@
 import type * as Steps from "../base/Steps.js"
 import type { Transaction, Watched, Words } from "../contract/Command.js"
 import * as Levels from "../contract/Levels.js"
-import { endAll } from "../contract/replies/DeferredReply.js"
 import type { DeferredReply } from "../contract/replies/DeferredReply.js"
+import { endAll } from "../contract/replies/DeferredReply.js"
 import { OUT_OF_MEMORY } from "../contract/replies/ErrorTexts.js"
 import { little } from "./commands/CommandCost.js"
 import type { DataCommand } from "./commands/DataCommand.js"
 import { WRITES_TOO_MUCH } from "./commands/EntryBudget.js"
 import * as Growth from "./commands/Growth.js"
 import * as Selection from "./commands/Selection.js"
-import { find, findWellFormed, needsMemory, run } from "./Request.js"
 import type { Entry } from "./Request.js"
+import { find, findWellFormed, needsMemory, run } from "./Request.js"
 import { ScriptTable } from "./store/ScriptTable.js"
 
 const discarded = (error: string): string =>

@@ -5,8 +5,8 @@
  *
  * So the node runs in nobody's context, and each wait for the node returns to that of its caller.
  */
-import { Effect, FiberRef, Layer } from "effect"
 import type { Scheduler } from "effect"
+import { Effect, FiberRef, Layer } from "effect"
 import { AsyncResource } from "node:async_hooks"
 
 const capture = (): AsyncResource => new AsyncResource("raftcache", { requireManualDestroy: true })

@@ -6,8 +6,8 @@
  * it. And a timer that fires late shows that the process was frozen, so the reply may be waiting in
  * the socket. In both cases the call gets that time back, once, and at most as much as its timeout.
  */
-import { Clock, Context, Duration, Effect, FiberId, Runtime } from "effect"
 import type { Fiber } from "effect"
+import { Clock, Context, Duration, Effect, FiberId, Runtime } from "effect"
 import * as Simulation from "../api/Simulation.js"
 import { monotonicMillis } from "../service/MonotonicTime.js"
 import * as SystemTime from "./SystemTime.js"

@@ -42,12 +42,13 @@ export const readBack = (
   })
 
 /** The same for `Disk.readPart`. */
-export const readPartBack = (
-  folder: string,
-  otherwise: Disk["Type"]["readPart"]
-): Disk["Type"]["readPart"] =>
-(name, offset, target) =>
-  directly(folder, name, otherwise(name, offset, target), (file) => fill(file, offset, target))
+export const readPartBack =
+  (
+    folder: string,
+    otherwise: Disk["Type"]["readPart"]
+  ): Disk["Type"]["readPart"] =>
+  (name, offset, target) =>
+    directly(folder, name, otherwise(name, offset, target), (file) => fill(file, offset, target))
 
 const directly = <A>(
   folder: string,

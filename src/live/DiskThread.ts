@@ -4,8 +4,8 @@
  * application, a burst of password hashes or compressions in that queue would delay every write of
  * the cluster, until requests time out.
  */
-import { Effect } from "effect"
 import type { Scope } from "effect"
+import { Effect } from "effect"
 import * as FileSystem from "node:fs"
 import { Worker } from "node:worker_threads"
 import * as Runtime from "./Runtime.js"

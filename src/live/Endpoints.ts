@@ -1,7 +1,7 @@
 /** The addresses of a node's Redis port (service/Endpoints.ts), as texts and for a single node. */
 import { Either, Layer } from "effect"
-import { Endpoints } from "../service/Endpoints.js"
 import type { Endpoint } from "../service/Endpoints.js"
+import { Endpoints } from "../service/Endpoints.js"
 import * as Members from "../service/Members.js"
 import { ClusterSubscriptions } from "./ClusterSubscriptions.js"
 

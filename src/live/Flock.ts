@@ -4,8 +4,8 @@
  * file description, which the command inherits from this process. So the lock stays when the
  * command has ended, and the system releases it when this process dies.
  */
-import { Effect } from "effect"
 import type { Scope } from "effect"
+import { Effect } from "effect"
 import { spawn } from "node:child_process"
 import * as FileSystem from "node:fs"
 import * as SystemError from "./SystemError.js"

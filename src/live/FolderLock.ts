@@ -19,8 +19,8 @@
  * The lock works between processes of one machine, also in containers that share the folder. It
  * does not work between two machines that share the folder over a network.
  */
-import { Effect, Either } from "effect"
 import type { Scope } from "effect"
+import { Effect, Either } from "effect"
 import { createHash, randomBytes } from "node:crypto"
 import * as FileSystem from "node:fs/promises"
 import * as Net from "node:net"

@@ -2,8 +2,8 @@
  * Knows whether a sync of a folder's log is late. The device may then hang, and any system call on
  * its file system may block. On the main thread, that would freeze a node which can still serve.
  */
-import { statfsSync } from "node:fs"
 import type { StatsFs } from "node:fs"
+import { statfsSync } from "node:fs"
 import { monotonicMillis } from "./SystemTime.js"
 
 /** Far above the sync of a healthy disk, and far below an election timeout. */

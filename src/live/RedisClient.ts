@@ -1,6 +1,6 @@
 /** The program's own Redis client: for `--join`, `connect`, and the commands of an operator. */
-import { Data, Deferred, Effect, FiberId, Struct } from "effect"
 import type { Scope } from "effect"
+import { Data, Deferred, Effect, FiberId, Struct } from "effect"
 import * as Members from "../service/Members.js"
 import * as ErrorReason from "../wire/ErrorReason.js"
 import * as RespValue from "../wire/RespValue.js"
@@ -311,15 +311,17 @@ export const open = (
       return sender(address, socket, options)
     })
     const ask: Connection["ask"] = (command, limitMillis) =>
-      Effect.flatMap(sending.send([command], limitMillis), ([value = null]) =>
-        RespValue.isError(value) ? errorOf(address, value) : Effect.succeed(value))
+      Effect.flatMap(
+        sending.send([command], limitMillis),
+        ([value = null]) =>
+          RespValue.isError(value) ? errorOf(address, value) : Effect.succeed(value)
+      )
     if (address.credentials !== undefined) {
       const { password, user } = address.credentials
       yield* Effect.catchIf(
         ask(["AUTH", toWord(user), toWord(password)]),
         // Redis 5 has no users.
-        ({ reply }) =>
-          user === "default" && reply === "WrongArity",
+        ({ reply }) => user === "default" && reply === "WrongArity",
         () => ask(["AUTH", toWord(password)])
       )
     }

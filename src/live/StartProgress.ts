@@ -1,6 +1,6 @@
 /** Logs the progress of a node that needs long to catch up after its start. */
-import { Effect, Layer } from "effect"
 import type { Scope } from "effect"
+import { Effect, Layer } from "effect"
 import * as Checkups from "../node/checks/Checkups.js"
 import { Node } from "../node/Node.js"
 import { monotonicNow } from "../service/MonotonicTime.js"

@@ -1,6 +1,6 @@
 /** Carries out the requests of an application to its state machine (StateMachine.ts). */
-import { Cause, Context, Effect, Either, Schedule } from "effect"
 import type { Scope } from "effect"
+import { Cause, Context, Effect, Either, Schedule } from "effect"
 import * as Arguments from "../cache/Arguments.js"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
@@ -12,8 +12,8 @@ import type { StateMachine } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
 import * as DefensiveCopies from "./DefensiveCopies.js"
 import * as LogCommand from "./LogCommand.js"
-import { Unsupported } from "./Replica.js"
 import type { Outcome, Replica } from "./Replica.js"
+import { Unsupported } from "./Replica.js"
 
 /**
  * Requests to the state machine `Name` require this service. `StateMachine.layer` provides it in

@@ -10,8 +10,8 @@ import type { Chore, Restoring } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
 import * as DefensiveCopies from "./DefensiveCopies.js"
 import type { Definition } from "./Definition.js"
-import * as LogCommand from "./LogCommand.js"
 import type { Announcement } from "./LogCommand.js"
+import * as LogCommand from "./LogCommand.js"
 
 const FIRST_VERSION = 1
 

@@ -1,13 +1,13 @@
 /** Makes the first state of the core, and of the state machine, from what the storage holds. */
-import { Effect, Random } from "effect"
 import type { Scope } from "effect"
+import { Effect, Random } from "effect"
 import * as Configurations from "../raft/Configuration.js"
 import * as Raft from "../raft/Raft.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
 import type { Limits, State } from "../raft/State.js"
 import * as States from "../raft/State.js"
-import { StorageError } from "../service/Storage.js"
 import type { Recovered, Storage } from "../service/Storage.js"
+import { StorageError } from "../service/Storage.js"
 import * as IndexBump from "./IndexBump.js"
 import * as Ticker from "./Ticker.js"
 

@@ -3,8 +3,8 @@
  * takes all inputs that have arrived. Each turn is a task of Effect's scheduler, which also runs
  * the fibers. A task is used because it is faster than waking a fiber.
  */
-import { Effect, FiberRef } from "effect"
 import type { Scheduler } from "effect"
+import { Effect, FiberRef } from "effect"
 import type { Input } from "./Input.js"
 
 /** Scheduler priority of the task that processes inputs: Effect's default, as for fibers. */

@@ -8,8 +8,8 @@ import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import type { Log } from "../raft/Log.js"
 import * as LogTail from "../raft/LogTail.js"
-import { StorageError } from "../service/Storage.js"
 import type { Storage } from "../service/Storage.js"
+import { StorageError } from "../service/Storage.js"
 import type { Input } from "./Input.js"
 import * as JoinCommand from "./JoinCommand.js"
 
@@ -54,13 +54,16 @@ export const make = (
       }),
     cursor: () => makeCursor((job) => jobs.unsafeOffer(job), () => offer({ _tag: "Wake" })),
     run: (isNeeded) =>
-      Effect.forever(Effect.flatMap(Effect.orDie(jobs.take), ({ done, from, wantedBytes }) =>
-        readEntries(from, wantedBytes).pipe(
-          Effect.catchAll((error) =>
-            isNeeded(from) ? fatal(error, from) : warn(error)
-          ),
-          Effect.map(done)
-        )))
+      Effect.forever(
+        Effect.flatMap(
+          Effect.orDie(jobs.take),
+          ({ done, from, wantedBytes }) =>
+            readEntries(from, wantedBytes).pipe(
+              Effect.catchAll((error) => isNeeded(from) ? fatal(error, from) : warn(error)),
+              Effect.map(done)
+            )
+        )
+      )
   }))
 
 const fatal = ({ cause, message, reason }: StorageError, index: Index): StorageError =>

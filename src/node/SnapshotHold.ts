@@ -3,8 +3,8 @@
  * drop, `recover --before` can take it back.
  */
 import type { SnapshotHold } from "../raft/Event.js"
-import { LOG_SHARE } from "../raft/Limits.js"
 import type { Limits } from "../raft/Limits.js"
+import { LOG_SHARE } from "../raft/Limits.js"
 import type { Drop } from "../service/StateMachine.js"
 import { WORK_BYTES_PER_MICRO } from "./ApplySteps.js"
 import * as Ticker from "./Ticker.js"

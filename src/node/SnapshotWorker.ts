@@ -19,8 +19,8 @@ import * as Snapshots from "../raft/snapshots/Snapshot.js"
 import type { State } from "../raft/State.js"
 import type { Storage, StorageError } from "../service/Storage.js"
 import type { Applier, SnapshotParts } from "./Applier.js"
-import { ChunkReader } from "./ChunkReader.js"
 import type { ChunkResult } from "./ChunkReader.js"
+import { ChunkReader } from "./ChunkReader.js"
 import type { SnapshotPace } from "./SnapshotPace.js"
 
 type Job = SendChunk | StoreChunk | RestoreSnapshot

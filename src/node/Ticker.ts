@@ -2,8 +2,8 @@
  * Measures time for a node, in ticks, and wakes the node when the Raft core next has something to
  * do. The timer sleeps until then, so that an idle node uses almost no CPU time.
  */
-import { Effect, FiberHandle } from "effect"
 import type { Clock, Scope } from "effect"
+import { Effect, FiberHandle } from "effect"
 import { monotonicMillis } from "../service/MonotonicTime.js"
 
 /** Length of a tick in milliseconds. A tick is the unit of the Raft core's timeouts. */

@@ -14,8 +14,8 @@ import * as RequestOptions from "../cache/RequestOptions.js"
 import * as Traces from "../cache/Traces.js"
 import * as Aborts from "./Aborts.js"
 import type { PendingCalls } from "./PendingCalls.js"
-import { RaftCacheError } from "./RaftCacheError.js"
 import type { Code, Details } from "./RaftCacheError.js"
+import { RaftCacheError } from "./RaftCacheError.js"
 import type { CallOptions, ReadOptions } from "./Requests.js"
 
 /** What the errors of the embedded API have in common. */

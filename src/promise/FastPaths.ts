@@ -3,8 +3,8 @@
  * direct if the node allows it. Otherwise a call waits for the node's callback. One that is
  * traced, or has invalid options, runs as an effect (Calls.ts).
  */
-import { Effect, Either, Option, Runtime } from "effect"
 import type { Clock } from "effect"
+import { Effect, Either, Option, Runtime } from "effect"
 import type { Cancel, Fetched } from "../access/Access.js"
 import * as Direct from "../api/Direct.js"
 import * as Tracing from "../api/Tracing.js"
@@ -15,8 +15,8 @@ import * as GetOrSet from "../cache/GetOrSet.js"
 import * as KeyRequests from "../cache/KeyRequests.js"
 import * as Lookup from "../cache/Lookup.js"
 import type { Pending } from "../cache/RequestOptions.js"
-import { ofService } from "../cache/Requests.js"
 import type { Applied, Requests } from "../cache/Requests.js"
+import { ofService } from "../cache/Requests.js"
 import * as Traces from "../cache/Traces.js"
 import * as CallTimer from "../live/CallTimer.js"
 import * as Aborts from "./Aborts.js"

@@ -87,7 +87,9 @@ export class PendingCalls {
   compute<A>(work: () => Promise<A>): Promise<A> {
     if (this.#requests.local !== undefined) return work()
     this.#running.add(work)
-    return this.#computing.run(work, async () => await work()).finally(() => this.#running.delete(work))
+    return this.#computing.run(work, async () => await work()).finally(() =>
+      this.#running.delete(work)
+    )
   }
 
   /** Runs the loads of a loading cache. */
@@ -139,6 +141,8 @@ export class PendingCalls {
   }
 
   #isInLoad(): boolean {
-    return [Loads.current(), this.#computing.getStore()].some((each) => each && this.#running.has(each))
+    return [Loads.current(), this.#computing.getStore()].some((each) =>
+      each && this.#running.has(each)
+    )
   }
 }

@@ -2,8 +2,8 @@
  * Converts schemas of other libraries (https://standardschema.dev) to schemas of Effect, so that
  * the collections and channels of the embedded API work with them.
  */
-import { ParseResult, Schema } from "effect"
 import type { SchemaAST } from "effect"
+import { ParseResult, Schema } from "effect"
 import type { SchemaOf } from "../cache/Collection.js"
 import type { Schema as Standard } from "./Requests.js"
 

@@ -7,8 +7,8 @@
  * knows how many entries it may read. The bytes of an entry that was read are a view of the buffer,
  * and never change.
  */
-import * as Entries from "./Entry.js"
 import type { Entry, Membership } from "./Entry.js"
+import * as Entries from "./Entry.js"
 import type { Index, Term } from "./EntryId.js"
 
 export const PAGE_ENTRIES = 1024

@@ -4,8 +4,8 @@
  * requested. `Raft.step` ignores such a report, and so hides the shell's bug. A node therefore
  * checks each event first (Assertions.ts).
  */
-import * as EntryId from "./EntryId.js"
 import type { EntryId as Id } from "./EntryId.js"
+import * as EntryId from "./EntryId.js"
 import type { Event } from "./Event.js"
 import type { State } from "./State.js"
 

@@ -3,8 +3,8 @@
  * interface, including recovery, runs unchanged on a simulated disk that tears, loses and corrupts
  * writes.
  */
-import { Context, Data } from "effect"
 import type { Effect } from "effect"
+import { Context, Data } from "effect"
 
 export class DiskError extends Data.TaggedError("DiskError")<{
   readonly operation:

@@ -1,6 +1,6 @@
 /** The time for deadlines and leases, which setting the wall clock must not affect. */
-import { Effect, Schedule, ScheduleDecision, ScheduleInterval } from "effect"
 import type { Clock } from "effect"
+import { Effect, Schedule, ScheduleDecision, ScheduleInterval } from "effect"
 
 export const monotonicMillis = (clock: Clock.Clock): number =>
   Number(clock.unsafeCurrentTimeNanos() / 1_000_000n)

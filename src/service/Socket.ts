@@ -1,6 +1,6 @@
 /** The connections of clients, as a server sees them: TCP or TLS, or a simulation of either. */
-import { Context, Data } from "effect"
 import type { Effect, Scope } from "effect"
+import { Context, Data } from "effect"
 
 export interface Handlers {
   /** The bytes are valid only during the call. */

@@ -5,8 +5,8 @@
  */
 import type { Node } from "../node/Node.js"
 import { SimClientNetwork } from "../sim/clients/SimClientNetwork.js"
-import { Host } from "../sim/cluster/Host.js"
 import type { Hooks } from "../sim/cluster/Host.js"
+import { Host } from "../sim/cluster/Host.js"
 import * as NextEvent from "../sim/cluster/NextEvent.js"
 import * as Chooser from "../sim/engine/Chooser.js"
 import type { Range } from "../sim/engine/Recorder.js"

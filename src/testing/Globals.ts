@@ -3,8 +3,8 @@
  * get simulated time and random numbers. All other code in the process, such as the test runner and
  * other tests, still gets the originals.
  */
-import { GlobalValue } from "effect"
 import type { Clock } from "effect"
+import { GlobalValue } from "effect"
 import crypto from "node:crypto"
 import { syncBuiltinESMExports } from "node:module"
 import * as Random from "../raft/Random.js"

@@ -8,8 +8,8 @@ import type { Replica } from "../machine/Replica.js"
 import type { StateMachine } from "../machine/StateMachine.js"
 import type { Machine } from "../sim/Application.js"
 import * as MachineApplication from "./MachineApplication.js"
-import { SETTINGS } from "./Replicas.js"
 import type { Replicas } from "./Replicas.js"
+import { SETTINGS } from "./Replicas.js"
 
 export const make = <Name extends string, State, Command, Answer>(
   { definition, name }: StateMachine<Name, State, Command, Answer>

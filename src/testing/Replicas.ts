@@ -2,8 +2,8 @@
  * What the nodes of a test's cluster replicate: the cache, or a state machine of the application
  * (MachineReplicas.ts).
  */
-import { Effect, Layer } from "effect"
 import type { Context, Scope } from "effect"
+import { Effect, Layer } from "effect"
 import * as LocalStore from "../access/node/LocalStore.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as NodeService from "../cache/node/NodeService.js"

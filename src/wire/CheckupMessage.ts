@@ -2,8 +2,8 @@
 import * as Layout from "../base/bytes/Layout.js"
 import type { Index } from "../raft/EntryId.js"
 import type { NodeId } from "../raft/Event.js"
-import { Malformed } from "./Bytes.js"
 import type { Reader, Writer } from "./Bytes.js"
+import { Malformed } from "./Bytes.js"
 
 /** A node's part in the comparison at the entry `index`. */
 export interface Finding {

@@ -7,8 +7,8 @@
 import type { Configuration } from "../raft/Configuration.js"
 import type { Index } from "../raft/EntryId.js"
 import * as FeatureLevel from "../raft/FeatureLevel.js"
-import * as Bytes from "./Bytes.js"
 import type { Reader, Writer } from "./Bytes.js"
+import * as Bytes from "./Bytes.js"
 
 /**
  * Each setting begins with one of these markers. The number of voters follows the settings. That

@@ -4,8 +4,8 @@
  * requests, and the answers to both. The messages follow each other until the payload ends. Each
  * begins with a tag byte. Terms, indexes and heartbeat round numbers take 8 bytes.
  */
-import { LONG_BYTES } from "../base/bytes/Pieces.js"
 import type { Pieces } from "../base/bytes/Pieces.js"
+import { LONG_BYTES } from "../base/bytes/Pieces.js"
 import { Slab } from "../base/bytes/Slab.js"
 import * as EntryId from "../raft/EntryId.js"
 import type {

@@ -31,11 +31,10 @@ describe("a sequence map", () => {
     waiting.add(5, item(5))
     waiting.add(9, item(9))
     assert.strictEqual(waiting.get(9)?.text, "item 9")
-    assert.deepStrictEqual([waiting.get(4), waiting.get(7), waiting.get(10)], [
-      undefined,
-      undefined,
-      undefined
-    ])
+    assert.deepStrictEqual(
+      [waiting.get(4), waiting.get(7), waiting.get(10)],
+      [undefined, undefined, undefined]
+    )
     assert.strictEqual(waiting.take(5)?.text, "item 5")
     assert.isUndefined(waiting.take(5))
     assert.strictEqual(waiting.size, 1)

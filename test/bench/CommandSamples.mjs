@@ -81,8 +81,7 @@ const url = (at) =>
 
 const FUNCTIONS_LIMIT = 100
 
-const register = (at) =>
-  `redis.register_function{function_name = 'f${at}', flags = {'no-writes'},
+const register = (at) => `redis.register_function{function_name = 'f${at}', flags = {'no-writes'},
     callback = function(keys) return redis.call('get', keys[1]) end}`
 
 const range = (length, make) => Array.from({ length }, (_, at) => make(at))

@@ -27,8 +27,10 @@ const parts = (count, wordsOf) =>
   Array.from(
     { length: Math.ceil(count / AT_ONCE) },
     (_, part) =>
-      Array.from({ length: Math.min(AT_ONCE, count - part * AT_ONCE) }, (_, at) =>
-        wordsOf(part * AT_ONCE + at)).join(" ")
+      Array.from(
+        { length: Math.min(AT_ONCE, count - part * AT_ONCE) },
+        (_, at) => wordsOf(part * AT_ONCE + at)
+      ).join(" ")
   )
 
 const FILL = [

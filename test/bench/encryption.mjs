@@ -40,9 +40,11 @@ const ENCRYPTED = {
   peers: () => start({}, { environment }),
   // The harness finds the leader without TLS.
   clients: () =>
-    start({ "tls-cert": certFile, "tls-key": keyFile, tls: "optional" }, { environment }, {
-      caFile
-    })
+    start(
+      { "tls-cert": certFile, "tls-key": keyFile, tls: "optional" },
+      { environment },
+      { caFile }
+    )
 }
 
 const names = flags.only.split(",")

@@ -3,8 +3,8 @@
  * what they use. No oracles watch them, because oracles retain the whole history.
  */
 import { assert } from "@effect/vitest"
-import { Context, Effect, Layer, Logger, LogLevel, Random, Scope } from "effect"
 import type { Clock } from "effect"
+import { Context, Effect, Layer, Logger, LogLevel, Random, Scope } from "effect"
 import { onTestFinished } from "vitest"
 import * as LocalStore from "../../src/access/node/LocalStore.js"
 import * as MemoryShares from "../../src/base/MemoryShares.js"

@@ -92,14 +92,17 @@ describe("a fiber keeps its context", () => {
             Stream.take(messages, 1),
             () => Effect.sync(() => here("message"))
           )
-          yield* Stream.runForEachWhile(Keys.changes(`new:${name}`, { after: 0 }), ({ _tag }) =>
-            Effect.sync(() => {
-              here("change")
-              if (_tag === "Synced") {
-                later(RaftCache.setMany([[`new:${name}`, "1"]]))
-              }
-              return _tag !== "Set"
-            }))
+          yield* Stream.runForEachWhile(
+            Keys.changes(`new:${name}`, { after: 0 }),
+            ({ _tag }) =>
+              Effect.sync(() => {
+                here("change")
+                if (_tag === "Synced") {
+                  later(RaftCache.setMany([[`new:${name}`, "1"]]))
+                }
+                return _tag !== "Set"
+              })
+          )
         })))
     ))
 

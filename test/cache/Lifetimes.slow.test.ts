@@ -14,8 +14,8 @@ import { assert, expect, it, onTestFinished } from "vitest"
 import { Keys, Lease, Messages, RaftCache, RedisServer } from "../../src/index.js"
 import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.js"
 import { Storage, StorageError } from "../../src/service/Storage.js"
-import { AFTER_FAILURE, beginAll, specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.js"
 import type { Api, NodeOptions, Work } from "../entrances/Lifetimes.js"
+import { AFTER_FAILURE, beginAll, specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.js"
 import { freePort } from "../live/tcp/RawPeer.js"
 
 /** An interruption tells the work to end, and waits for it. */

@@ -281,17 +281,19 @@ describe("three applications with a cache", () => {
         const ports = yield* freePorts(3)
         const data = yield* folder
         const peers = ports.map((port, i) => ({ id: `n${i + 1}`, host: "127.0.0.1", port }))
-        const start = Effect.forEach(peers, ({ id }) =>
-          RedisServer.layer({ host: "127.0.0.1", port: 0 }).pipe(
-            Layer.provideMerge(RaftCache.layer({ ...PATIENT, id, peers, data: join(data, id) })),
-            Layer.build
-          ), { concurrency: "unbounded" })
+        const start = Effect.forEach(
+          peers,
+          ({ id }) =>
+            RedisServer.layer({ host: "127.0.0.1", port: 0 }).pipe(
+              Layer.provideMerge(RaftCache.layer({ ...PATIENT, id, peers, data: join(data, id) })),
+              Layer.build
+            ),
+          { concurrency: "unbounded" }
+        )
 
         const firstLife = yield* Scope.make()
         const nodes = yield* Scope.extend(start, firstLife)
-        const caches = nodes.map((node) =>
-          Context.get(node, RaftCache.RaftCache)
-        )
+        const caches = nodes.map((node) => Context.get(node, RaftCache.RaftCache))
         for (const [i, cache] of caches.entries()) {
           yield* cache.set("from", `application ${i}`)
           for (const reader of caches) {

@@ -10,11 +10,11 @@ import { setTimeout } from "node:timers/promises"
 import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.js"
 import type { Cluster } from "../process/Cluster.js"
 import { connectLocal } from "../process/LocalReads.js"
-import { Refusal } from "../process/RespClient.js"
 import type { Reply, RespClient } from "../process/RespClient.js"
+import { Refusal } from "../process/RespClient.js"
 import type { Draw } from "./Draw.js"
-import { toRequest } from "./RedisKey.js"
 import type { Answer, Words } from "./RedisKey.js"
+import { toRequest } from "./RedisKey.js"
 
 export const CLIENTS = 16
 const READERS = 4

@@ -4,8 +4,8 @@
  */
 import { mkdirSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import { cleanUp, Cluster, Node, temporaryDisk } from "../process/Cluster.js"
 import type { Address } from "../process/Cluster.js"
+import { cleanUp, Cluster, Node, temporaryDisk } from "../process/Cluster.js"
 import { exitOnSignals } from "../process/Program.js"
 import { Refusal } from "../process/RespClient.js"
 import type { Network } from "./Network.js"

@@ -3,8 +3,8 @@
  * its process, so it is polled, and the last reads before a kill are missed.
  */
 import { setTimeout } from "node:timers/promises"
-import { raftInfo } from "../process/Cluster.js"
 import type { Cluster, Node } from "../process/Cluster.js"
+import { raftInfo } from "../process/Cluster.js"
 import type { Program } from "../process/Program.js"
 
 const POLL_MILLIS = 200

@@ -5,19 +5,19 @@
 import { dirname, join } from "node:path"
 import { parseArgs } from "node:util"
 import * as Contradiction from "../../src/sim/oracles/Contradiction.js"
-import * as Search from "../../src/sim/oracles/LinearizabilitySearch.js"
 import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.js"
+import * as Search from "../../src/sim/oracles/LinearizabilitySearch.js"
 import { Clients } from "./Clients.js"
-import { drawFrom, shuffled } from "./Draw.js"
 import type { Draw } from "./Draw.js"
+import { drawFrom, shuffled } from "./Draw.js"
 import { faults } from "./Faults.js"
 import { FaultyCluster } from "./FaultyCluster.js"
 import { lie } from "./Lie.js"
 import { LocalReadCount } from "./LocalReadCount.js"
 import { Namespaces } from "./Namespaces.js"
 import { Proxies } from "./Proxies.js"
-import * as RedisKey from "./RedisKey.js"
 import type { Answer, Words } from "./RedisKey.js"
+import * as RedisKey from "./RedisKey.js"
 
 /** Minimum number of acknowledged operations per cluster, and the time limit for them. */
 const FULL = { operations: 110_000, seconds: 1_800 }

@@ -5,8 +5,8 @@
  */
 import * as Net from "node:net"
 import { pathToFileURL } from "node:url"
-import { freePorts } from "../process/Cluster.js"
 import type { Address } from "../process/Cluster.js"
+import { freePorts } from "../process/Cluster.js"
 import type { Options } from "../process/Program.js"
 import type { Network } from "./Network.js"
 

@@ -1,6 +1,6 @@
 /** The table of docs/reference/metrics.md, from the rows that INFO and the metrics use. */
-import { SECTIONS } from "../../src/live/metrics/Metric.js"
 import type { Metric, Row } from "../../src/live/metrics/Metric.js"
+import { SECTIONS } from "../../src/live/metrics/Metric.js"
 import * as NodeMetrics from "../../src/live/metrics/NodeMetrics.js"
 import * as ServerMetrics from "../../src/redis/metrics/ServerMetrics.js"
 

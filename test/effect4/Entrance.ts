@@ -1,6 +1,6 @@
 /** Makes the calls of ../entrances/Calls.ts through `raftcache/effect4`. */
-import { Duration, Effect, Result, Stream } from "effect-4"
 import type { Layer } from "effect-4"
+import { Duration, Effect, Result, Stream } from "effect-4"
 import { TestClock } from "effect-4/testing"
 import { Keys, Lease, RaftCache } from "../../src/effect4/index.js"
 import * as Calls from "../entrances/Calls.js"

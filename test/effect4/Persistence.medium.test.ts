@@ -1,6 +1,6 @@
 /** The services of `effect/persistence` on the cache. */
-import { Clock, Effect, Fiber, Layer, Option, Queue } from "effect-4"
 import type { Scope } from "effect-4"
+import { Clock, Effect, Fiber, Layer, Option, Queue } from "effect-4"
 import { KeyValueStore } from "effect-4/persistence/KeyValueStore"
 import { Redis, script } from "effect-4/persistence/Redis"
 import { TestClock } from "effect-4/testing"

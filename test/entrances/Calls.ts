@@ -136,10 +136,12 @@ const extremes: Cases = [
     ["increment", "sum", Number.MIN_SAFE_INTEGER, { ttl: Number.MAX_VALUE }],
     Number.MIN_SAFE_INTEGER
   ],
-  [["lease.hold", "job", { computes: "done" }, {
-    ttl: Number.MAX_VALUE,
-    permits: Number.MAX_SAFE_INTEGER
-  }], "done"]
+  [[
+    "lease.hold",
+    "job",
+    { computes: "done" },
+    { ttl: Number.MAX_VALUE, permits: Number.MAX_SAFE_INTEGER }
+  ], "done"]
 ]
 
 const command = (line: string, expected: unknown): Cases[number] => [
@@ -168,9 +170,12 @@ const commands: Cases = [
   command("XADD events 1-1 n 1", "1-1"),
   command("XREAD BLOCK 0 STREAMS events 0", [["events", [["1-1", ["n", "1"]]]]]),
   command("XREAD STREAMS events $", null),
-  [["command", ["EVAL", "return {redis.call('llen', KEYS[1]), {ARGV[1]}}", 1, "jobs", "é"]], [1, [
-    "é"
-  ]]],
+  [
+    ["command", ["EVAL", "return {redis.call('llen', KEYS[1]), {ARGV[1]}}", 1, "jobs", "é"]],
+    [1, [
+      "é"
+    ]]
+  ],
   ...refused(
     ["command", ["EVAL", "error('no')", 0]],
     ["command", ["EVAL", "return {1, {err = 'no'}}", 0]],

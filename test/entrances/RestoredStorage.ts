@@ -6,8 +6,8 @@
 import { Effect, Layer } from "effect"
 import * as IndexBump from "../../src/node/IndexBump.js"
 import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.js"
-import { Storage } from "../../src/service/Storage.js"
 import type { Snapshots } from "../../src/service/Storage.js"
+import { Storage } from "../../src/service/Storage.js"
 
 const keepingFirst = (none: Snapshots): Snapshots => {
   let kept: ReadonlyArray<Uint8Array> | undefined

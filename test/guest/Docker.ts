@@ -11,8 +11,8 @@ export const START_DOCKER = `systemctl start docker
   programs=$(echo /usr/local/bin/node /usr/bin/env /bin/{sh,ln,mkdir,chown,mv,rm,sync,sleep,stat,head,redis-cli})
   tar -ch $programs $(ldd $programs | grep -oE '/lib\\S+' | sort -u) |
     docker import --change 'ENV ${
-  TIMEOUTS.join(" ")
-}' - $(sed -n 's/^ARG BASE=//p' deploy/Dockerfile)`
+      TIMEOUTS.join(" ")
+    }' - $(sed -n 's/^ARG BASE=//p' deploy/Dockerfile)`
 
 export const BACKUPS = "/var/backups/raftcache"
 export const BACKUP_JOB = "/etc/cron.daily/raftcache-backup"

@@ -23,8 +23,10 @@ const [moveAway, moveBack] = blocksOf("Move the data away") as [string, string]
 
 const write = (file: string, text: string) => `cat > ${file} <<'END'\n${text}\nEND`
 
-const override = (name: string, ...lines: Array<string>) =>
-  `mkdir -p ${UNIT}.d; ${write(`${UNIT}.d/${name}.conf`, ["[Service]", ...lines].join("\n"))}
+const override = (
+  name: string,
+  ...lines: Array<string>
+) => `mkdir -p ${UNIT}.d; ${write(`${UNIT}.d/${name}.conf`, ["[Service]", ...lines].join("\n"))}
   systemctl daemon-reload`
 
 const guest = new Guest()
@@ -95,8 +97,7 @@ describe("the unit", () => {
 
   it("serves a renewed certificate, and refuses a removed user, after a reload", async () => {
     const [variables, permit] = blocksOf("Users and certificates") as [string, string]
-    const issue = (name: string) =>
-      `cd /etc/raftcache; umask 077; rm -f node.key node.crt
+    const issue = (name: string) => `cd /etc/raftcache; umask 077; rm -f node.key node.crt
       openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 \\
         -subj /CN=${name} -keyout node.key -out node.crt`
     const logIn = (user: string) => `redis-cli -e --tls --insecure auth ${user} secret`

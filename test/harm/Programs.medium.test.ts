@@ -1,6 +1,6 @@
 /** The programs of `npm run harm` notice harm, and its faults have the size that their names say. */
-import { fork } from "node:child_process"
 import type { ChildProcess } from "node:child_process"
+import { fork } from "node:child_process"
 import { once } from "node:events"
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"

@@ -24,9 +24,8 @@ const counter = (open) => async ({ other, run, tally }) => {
     await client.get("ready")
     tally.every(CALL_MILLIS, async () => {
       const number = isConfirmed.push(false) - 1
-      isConfirmed[number] = await tally.call(() =>
-        client.increment(`count:${number}`)
-      ) !== undefined
+      isConfirmed[number] =
+        await tally.call(() => client.increment(`count:${number}`)) !== undefined
     })
   })
   return async () => {
@@ -93,42 +92,45 @@ const QUEUES = {
  * A worker whose polls mostly find nothing. An empty reply is a wrong value if a message was
  * confirmed before that poll began, and was still in the queue after it had ended.
  */
-const poller = ({ add, create, messageOf = String, poll }) =>
-(open) =>
-async (
-  { beside, other, run, tally }
-) => {
-  // The number of an event gives its order, which the clocks of two machines would not.
-  let events = 0
-  const [confirmedAt, emptyPolls, received] = [new Map(), [], []]
-  const take = async (client) => {
-    const began = ++events
-    const reply = await client.command(poll)
-    if (reply === null) emptyPolls.push({ began, ended: ++events })
-    else received.push({ began, text: messageOf(reply) })
-    return reply !== null
+const poller =
+  ({ add, create, messageOf = String, poll }) =>
+  (open) =>
+  async (
+    { beside, other, run, tally }
+  ) => {
+    // The number of an event gives its order, which the clocks of two machines would not.
+    let events = 0
+    const [confirmedAt, emptyPolls, received] = [new Map(), [], []]
+    const take = async (client) => {
+      const began = ++events
+      const reply = await client.command(poll)
+      if (reply === null) emptyPolls.push({ began, ended: ++events })
+      else received.push({ began, text: messageOf(reply) })
+      return reply !== null
+    }
+    if (create) await other.command(create)
+    await run(async (scene) => {
+      const client = await open(scene)
+      await client.get("ready")
+      tally.every(CALL_MILLIS, () => tally.call(() => take(client)))
+    })
+    beside(2 * WRITE_MILLIS, async (number) => {
+      await other.command(add(`${number}`))
+      confirmedAt.set(`${number}`, ++events)
+    })
+    return async () => {
+      // A message that is still in the queue is not lost.
+      await settle(async () => !await take(other))
+      const texts = new Set(received.map(({ text }) => text))
+      const hasMissed = (empty) =>
+        received.some(({ began, text }) =>
+          confirmedAt.get(text) < empty.began && empty.ended < began
+        )
+      tally.add("wrong values", emptyPolls.filter(hasMissed).length)
+      tally.add("lost messages", [...confirmedAt.keys()].filter((text) => !texts.has(text)).length)
+      tally.add("repeated effects", received.length - texts.size)
+    }
   }
-  if (create) await other.command(create)
-  await run(async (scene) => {
-    const client = await open(scene)
-    await client.get("ready")
-    tally.every(CALL_MILLIS, () => tally.call(() => take(client)))
-  })
-  beside(2 * WRITE_MILLIS, async (number) => {
-    await other.command(add(`${number}`))
-    confirmedAt.set(`${number}`, ++events)
-  })
-  return async () => {
-    // A message that is still in the queue is not lost.
-    await settle(async () => !await take(other))
-    const texts = new Set(received.map(({ text }) => text))
-    const hasMissed = (empty) =>
-      received.some(({ began, text }) => confirmedAt.get(text) < empty.began && empty.ended < began)
-    tally.add("wrong values", emptyPolls.filter(hasMissed).length)
-    tally.add("lost messages", [...confirmedAt.keys()].filter((text) => !texts.has(text)).length)
-    tally.add("repeated effects", received.length - texts.size)
-  }
-}
 
 const LOCK_MILLIS = 5_000
 const HOLD_MILLIS = 700

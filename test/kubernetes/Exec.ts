@@ -1,7 +1,7 @@
 /** The kubelet's side of `kubectl exec`. The first byte of each message names its stream. */
 import { once } from "node:events"
-import { createServer } from "node:https"
 import type { Server } from "node:https"
+import { createServer } from "node:https"
 import { WebSocketServer } from "ws"
 import { readControlFile } from "./Api.js"
 import type { Pod } from "./Pod.js"

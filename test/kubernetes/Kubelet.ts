@@ -8,13 +8,13 @@ import { setTimeout } from "node:timers/promises"
 import { VERSION } from "../../src/live/Version.js"
 import { temporaryFolder } from "../process/Cluster.js"
 import { MAIN } from "../process/Program.js"
-import { api, list } from "./Api.js"
 import type { Resource } from "./Api.js"
+import { api, list } from "./Api.js"
 import { serveExec } from "./Exec.js"
 import { Network } from "./Network.js"
 import { Pod } from "./Pod.js"
-import { provision, topologyOf, writeSecret } from "./Volumes.js"
 import type { TopologyKey } from "./Volumes.js"
+import { provision, topologyOf, writeSecret } from "./Volumes.js"
 
 const ROUND_MILLIS = 500
 const HEARTBEAT_MILLIS = 4_000

@@ -51,10 +51,11 @@ it.each([
 it("repairs a cluster whose pods all lack their image, crash, or cannot connect", async () => {
   const site = await Site.installed()
   for (
-    const [right, wrong] of [[IMAGE, "mistyped"], ["--max-memory", "--mistyped"], [
-      "0.0.0.0:7101",
-      "0.0.0.0:7102"
-    ]] as const
+    const [right, wrong] of [
+      [IMAGE, "mistyped"],
+      ["--max-memory", "--mistyped"],
+      ["0.0.0.0:7101", "0.0.0.0:7102"]
+    ] as const
   ) {
     site.edit(right, wrong)
     await site.run(APPLY, "kubectl delete pods --all")

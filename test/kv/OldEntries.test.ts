@@ -10,8 +10,8 @@ import { LEASE_LOST, NOT_UNDERSTOOD } from "../../src/contract/replies/ErrorText
 import * as CommandTable from "../../src/kv/CommandTable.js"
 import { COSTS } from "./old/CostRules.js"
 import { DATA } from "./old/DataRules.js"
-import { FILL, Replica, SECRET, SETTINGS, TAKE } from "./old/Rule.js"
 import type { Rule } from "./old/Rule.js"
+import { FILL, Replica, SECRET, SETTINGS, TAKE } from "./old/Rule.js"
 import { SCRIPTS } from "./old/ScriptRules.js"
 import type { Shown } from "./types/Replica.js"
 

@@ -35,11 +35,10 @@ describe("setting the log's time back", () => {
   })
 
   it("keeps the ids of a stream growing, and no idle time is negative", () => {
-    const send = afterJump([], [
-      "XADD s * f 1",
-      "XGROUP CREATE s g 0",
-      "XREADGROUP GROUP g c STREAMS s >"
-    ])
+    const send = afterJump(
+      [],
+      ["XADD s * f 1", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c STREAMS s >"]
+    )
     const first = `${NOW + DAY}-0`
     expect(send("XADD s * f 2")).toBe(`${NOW + DAY}-1`)
     expect(send("XPENDING s g - + 9")).toEqual([[first, "c", 0, 1]])
@@ -52,10 +51,11 @@ describe("setting the log's time back", () => {
       `RATELIMIT b ${algorithm} 1 500 1`
     ]
     const send = afterJump([weekly], [short])
-    expect([weekly, short, short].map(send)).toEqual([["-1", `${7 * DAY}`], ["0", "500"], [
-      "-1",
-      "500"
-    ]])
+    expect([weekly, short, short].map(send)).toEqual([
+      ["-1", `${7 * DAY}`],
+      ["0", "500"],
+      ["-1", "500"]
+    ])
   })
 
   it("gets the writes behind it their own time, also before the leader has applied it", () => {

@@ -172,9 +172,11 @@ describe("an import through the proxy", () => {
   it.each(["server", "file"])("of a %s names other databases and functions", async (kind) => {
     const { folder, source, url } = await startRedis()
     await source.sendAll(someOfEachType(30))
-    await source.sendAll([["COPY", "set", "set", "DB", "3"], ["FUNCTION", "LOAD", LIBRARY], [
-      "SAVE"
-    ]])
+    await source.sendAll([
+      ["COPY", "set", "set", "DB", "3"],
+      ["FUNCTION", "LOAD", LIBRARY],
+      ["SAVE"]
+    ])
     const program = importing(
       kind === "file" ? join(folder, "dump.rdb") : url,
       ring.clusters,

@@ -33,15 +33,18 @@ it("rows of Drizzle are stored as they are", async () => {
 
 const User = model(
   "User",
-  new Schema({ credit: "Decimal128", strikes: [{ at: Date }] }, {
-    virtuals: {
-      isBanned: {
-        get() {
-          return this.strikes.length > 0
+  new Schema(
+    { credit: "Decimal128", strikes: [{ at: Date }] },
+    {
+      virtuals: {
+        isBanned: {
+          get() {
+            return this.strikes.length > 0
+          }
         }
       }
     }
-  })
+  )
 )
 
 const user = User.hydrate({

@@ -23,9 +23,12 @@ const link = sharedNode()
 const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1)
 const IDS = ["a", "ü:b"]
 const SECRET = "a secret of at least 32 characters"
-const COOKIES = [{}, { expires: "2099-01-01" }, { expires: "2099-02-02" }, {
-  expires: "2001-01-01"
-}]
+const COOKIES = [
+  {},
+  { expires: "2099-01-01" },
+  { expires: "2099-02-02" },
+  { expires: "2001-01-01" }
+]
 
 const STORES = [
   async (prefix, delay) =>

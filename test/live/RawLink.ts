@@ -1,7 +1,7 @@
 /** A client that speaks connect/Protocol.ts by hand, over a real link. */
 import { Effect } from "effect"
-import * as Protocol from "../../src/connect/Protocol.js"
 import type { Asked, Told } from "../../src/connect/Protocol.js"
+import * as Protocol from "../../src/connect/Protocol.js"
 import * as ClientCommand from "../../src/contract/ClientCommand.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"

@@ -30,8 +30,8 @@ import * as SimEventLoop from "../../src/sim/redis/SimEventLoop.js"
 import { SimListener } from "../../src/sim/redis/SimListener.js"
 import { SimSocket } from "../../src/sim/redis/SimSocket.js"
 import * as Scenarios from "../sim/Scenarios.js"
-import { Device } from "./Device.js"
 import type { Speed } from "./Device.js"
+import { Device } from "./Device.js"
 
 type Services = Context.Context<LocalStore.LocalStore | Node>
 

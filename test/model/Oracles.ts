@@ -3,8 +3,8 @@ import { inspect, isDeepStrictEqual } from "node:util"
 import { RaftCacheError } from "../../src/promise/index.js"
 import type { Fault } from "../../src/testing/promise/index.js"
 import type { State } from "./Methods.js"
-import { revisionIn } from "./Workload.js"
 import type { Call, Round } from "./Workload.js"
+import { revisionIn } from "./Workload.js"
 
 /** One turn of the event loop, in virtual time. */
 const AT_ONCE_MILLIS = 1

@@ -1,7 +1,7 @@
 import { assert, describe, expect, it } from "@effect/vitest"
 import { join } from "node:path"
-import { hunt } from "./Hunt.js"
 import type { Options } from "./Hunt.js"
+import { hunt } from "./Hunt.js"
 import type { Mutant } from "./Mutant.js"
 import { mutants } from "./Mutants.js"
 import { withSimulator } from "./Simulator.js"

@@ -3,8 +3,8 @@
  * another run after almost any change of the program, so none is saved.
  */
 import type { Mutant } from "./Mutant.js"
-import { withSimulator } from "./Simulator.js"
 import type { Finding, Run, Simulator } from "./Simulator.js"
+import { withSimulator } from "./Simulator.js"
 
 /** A search runs the seeds from 1 to this one. */
 export const SEEDS = 500

@@ -2,14 +2,14 @@
 import { createHash } from "node:crypto"
 import { availableParallelism } from "node:os"
 import { parseArgs } from "node:util"
-import { hunt, SEEDS } from "./Hunt.js"
 import type { Options, Outcome } from "./Hunt.js"
+import { hunt, SEEDS } from "./Hunt.js"
 import type { Mutant } from "./Mutant.js"
 import { mutants } from "./Mutants.js"
-import { withSimulator } from "./Simulator.js"
 import type { Simulator } from "./Simulator.js"
-import { withTestRunner } from "./TestRunner.js"
+import { withSimulator } from "./Simulator.js"
 import type { Result, TestRunner } from "./TestRunner.js"
+import { withTestRunner } from "./TestRunner.js"
 
 /** A mutant that one of these first seeds finds needs no test. */
 const QUICK_SEEDS = 100

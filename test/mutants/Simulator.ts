@@ -2,8 +2,8 @@
  * The simulator in a worker thread, bundled with or without the edit of a mutant. The thread can be
  * ended, which a run in the main thread could not: some edits make a run endless.
  */
-import { build } from "esbuild"
 import type { Plugin } from "esbuild"
+import { build } from "esbuild"
 import { once } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -11,8 +11,8 @@ import { join } from "node:path"
 import { Worker } from "node:worker_threads"
 import { resourceLimits } from "../../src/cli/sim/SimPool.js"
 import type { ApplicationName } from "../../src/sim/faults/Scenario.js"
-import { edited } from "./Mutant.js"
 import type { Mutant } from "./Mutant.js"
+import { edited } from "./Mutant.js"
 
 export interface Run {
   readonly seed: number

@@ -4,10 +4,10 @@
  */
 import { existsSync, mkdtempSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import { createVitest } from "vitest/node"
 import type { TestModule } from "vitest/node"
-import { edited } from "./Mutant.js"
+import { createVitest } from "vitest/node"
 import type { Mutant, NamedTest } from "./Mutant.js"
+import { edited } from "./Mutant.js"
 
 export type Result =
   | { readonly _tag: "Passed" }

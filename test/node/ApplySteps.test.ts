@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Effect, Logger, LogLevel } from "effect"
-import { ApplySteps, WORK_BYTES_PER_MICRO } from "../../src/node/ApplySteps.js"
 import type { Parts } from "../../src/node/ApplySteps.js"
+import { ApplySteps, WORK_BYTES_PER_MICRO } from "../../src/node/ApplySteps.js"
 import type { Event } from "../../src/raft/Event.js"
 import type { State } from "../../src/raft/State.js"
 import { defaultLimits } from "../../src/raft/State.js"

@@ -4,8 +4,8 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, TestClock } from "effect"
-import { defaultLimits } from "../../src/raft/State.js"
 import type { Limits } from "../../src/raft/State.js"
+import { defaultLimits } from "../../src/raft/State.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse, set } from "./TestCluster.js"

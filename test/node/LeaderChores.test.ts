@@ -172,12 +172,10 @@ describe("a leader chore", () => {
 
     it("is checked in each turn with lag, and no later turn counts that lag again", () => {
       const turn = makeTurn()
-      assert.deepStrictEqual([turn(0), turn(0, { lagTicks: 3 }), turn(0), turn(1)], [
-        [0],
-        [30],
-        [],
-        [40]
-      ])
+      assert.deepStrictEqual(
+        [turn(0), turn(0, { lagTicks: 3 }), turn(0), turn(1)],
+        [[0], [30], [], [40]]
+      )
     })
 
     it("wakes the leader at the next tick if it has become due in a turn without a check", () => {

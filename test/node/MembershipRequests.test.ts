@@ -8,8 +8,8 @@ import { Memberships, PENDING_CHANGES } from "../../src/node/requests/Membership
 import type { Configuration } from "../../src/raft/Configuration.js"
 import * as Configurations from "../../src/raft/Configuration.js"
 import type { Event } from "../../src/raft/Event.js"
-import * as States from "../../src/raft/State.js"
 import type { State } from "../../src/raft/State.js"
+import * as States from "../../src/raft/State.js"
 import type { MembershipRequest } from "../../src/wire/MembershipMessage.js"
 import type { OperatorMessage } from "../../src/wire/PeerMessage.js"
 

@@ -20,7 +20,6 @@ import * as Key from "../../src/contract/Key.js"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as StoreDigest from "../../src/kv/store/StoreDigest.js"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
-import { Node } from "../../src/node/Node.js"
 import type {
   MembershipOutcome,
   ReadMode,
@@ -29,6 +28,7 @@ import type {
   TransferOutcome,
   WriteOutcome
 } from "../../src/node/Node.js"
+import { Node } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
 import type { Change } from "../../src/node/requests/Memberships.js"
 import * as Timeouts from "../../src/node/Timeouts.js"

@@ -1,7 +1,7 @@
 /** Clients that wait in blocking commands at real processes, while nodes and clients fail. */
 import { afterAll, describe, expect, it } from "@effect/vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { ConnectionLost, Refusal } from "./RespClient.js"
 

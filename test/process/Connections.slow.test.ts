@@ -4,10 +4,10 @@
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { CONNECTIONS_LIMIT } from "../../src/redis/server/Server.js"
-import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { Refusal } from "./RespClient.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import type { RespClient } from "./RespClient.js"
+import { Refusal } from "./RespClient.js"
 
 /** Number of open files of this process, or of a node, besides connections. */
 const RESERVED_FILES = 200

@@ -50,8 +50,8 @@ describe("a node with --http", () => {
       // For a follower, the name of the other follower leads to an address without a node.
       const resolver = `import dns from "node:dns"; const { lookup } = dns
         dns.lookup = (host, ...rest) => lookup(host === "n${
-        3 - at
-      }.test" ? "127.0.0.2" : "127.0.0.1", ...rest)
+          3 - at
+        }.test" ? "127.0.0.2" : "127.0.0.1", ...rest)
         process.getBuiltinModule("node:module").syncBuiltinESMExports()`
       const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(resolver)}`
       const flags = [

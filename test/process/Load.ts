@@ -5,8 +5,8 @@
  */
 import { assert } from "@effect/vitest"
 import type { Cluster, Node } from "./Cluster.js"
-import { Refusal } from "./RespClient.js"
 import type { Reply, RespClient } from "./RespClient.js"
+import { Refusal } from "./RespClient.js"
 import { rest } from "./Rest.js"
 
 /** The documented kinds of errors: the request had no effect, or its outcome is unknown. */

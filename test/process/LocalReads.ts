@@ -2,8 +2,8 @@
  * Clients that read in the mode `local`, for the tests of real processes and the chaos test.
  */
 import { setTimeout } from "node:timers/promises"
-import { raftInfo } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { raftInfo } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import type { Reply, RespClient } from "./RespClient.js"
 import { Refusal } from "./RespClient.js"

@@ -3,8 +3,8 @@
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { renameSync, rmSync } from "node:fs"
-import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import { Load } from "./Load.js"
 import { Program } from "./Program.js"
 import type { Reply, RespClient } from "./RespClient.js"

@@ -1,8 +1,8 @@
 /** The figures of real nodes, as INFO and `raftcache members` show them. */
 import { afterEach, expect, it } from "@effect/vitest"
 import { setTimeout } from "node:timers/promises"
-import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { Program } from "./Program.js"
 

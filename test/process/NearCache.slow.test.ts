@@ -5,8 +5,8 @@ import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import { Program } from "./Program.js"
 
 const script = fileURLToPath(new URL("members/near.mjs", import.meta.url))

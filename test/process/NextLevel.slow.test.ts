@@ -5,8 +5,8 @@ import { join } from "node:path"
 import { NEWEST } from "../../src/raft/FeatureLevel.js"
 import { VERSION_MAX } from "../../src/wire/Handshake.js"
 import { edited } from "../mutants/Mutant.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import { bundle } from "./ReleasedProgram.js"
 
 const NEXT = NEWEST + 1

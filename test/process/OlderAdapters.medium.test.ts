@@ -9,10 +9,10 @@ import { cpSync, readFileSync } from "node:fs"
 import { KeyvStore } from "../../src/adapters/keyv/index.js"
 import { SessionStore } from "../../src/adapters/session/index.js"
 import { connect, json, openMachine } from "../../src/promise/index.js"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { pathOf, testDataOf } from "./ReleasedFolders.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
 import type { Held } from "./ReleasedFolders.js"
+import { pathOf, testDataOf } from "./ReleasedFolders.js"
 
 const COMMIT = "96e9922a"
 
@@ -103,20 +103,25 @@ it(`the state machine of ${COMMIT} replays each command with its index, time and
   const data = temporaryFolder()
   cpSync(pathOf(COMMIT, "machine"), data, { recursive: true })
   const [port] = await freePorts(1)
-  const seats = await openMachine({
-    name: "seats",
-    version: 2,
-    command: Schema.standardSchemaV1(Schema.Struct({ guest: Schema.String, seat: Schema.String })),
-    part: Schema.standardSchemaV1(Schema.Tuple(Schema.String, Schema.Object)),
-    initial: {} as Record<string, object>,
-    apply: (all, { guest, seat }, { index, now, version }) => {
-      if (guest === "") throw new Error("no guest")
-      const holder = all[seat] ?? { guest, index, now, version }
-      return [{ ...all, [seat]: holder }, holder]
+  const seats = await openMachine(
+    {
+      name: "seats",
+      version: 2,
+      command: Schema.standardSchemaV1(
+        Schema.Struct({ guest: Schema.String, seat: Schema.String })
+      ),
+      part: Schema.standardSchemaV1(Schema.Tuple(Schema.String, Schema.Object)),
+      initial: {} as Record<string, object>,
+      apply: (all, { guest, seat }, { index, now, version }) => {
+        if (guest === "") throw new Error("no guest")
+        const holder = all[seat] ?? { guest, index, now, version }
+        return [{ ...all, [seat]: holder }, holder]
+      },
+      snapshot: (all) => Object.entries(all),
+      restore: (parts) => Object.fromEntries(parts)
     },
-    snapshot: (all) => Object.entries(all),
-    restore: (parts) => Object.fromEntries(parts)
-  }, { ...OPTIONS, id: "n1", peers: `n1=127.0.0.1:${port}`, data })
+    { ...OPTIONS, id: "n1", peers: `n1=127.0.0.1:${port}`, data }
+  )
   try {
     same(
       await seats.read((all) => all),

@@ -5,10 +5,10 @@
  */
 import { afterEach, assert } from "@effect/vitest"
 import { connect, json } from "../../src/promise/index.js"
-import { cleanUp } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { testDataOf } from "./ReleasedFolders.js"
+import { cleanUp } from "./Cluster.js"
 import type { Held } from "./ReleasedFolders.js"
+import { testDataOf } from "./ReleasedFolders.js"
 
 const held: Held = [
   ["DBSIZE", 75],

@@ -2,8 +2,8 @@
 import { afterEach, describe, it } from "@effect/vitest"
 import { restore } from "./Backups.js"
 import { cleanUp } from "./Cluster.js"
-import { assertHolds, clusterOf, pathOf } from "./ReleasedFolders.js"
 import type { Held } from "./ReleasedFolders.js"
+import { assertHolds, clusterOf, pathOf } from "./ReleasedFolders.js"
 
 /**
  * Strings, a hash, binary values and keys with a TTL. Two nodes have a snapshot and later log

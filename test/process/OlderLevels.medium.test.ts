@@ -14,8 +14,8 @@
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { cleanUp } from "./Cluster.js"
-import { assertHolds, clusterOf } from "./ReleasedFolders.js"
 import type { Held } from "./ReleasedFolders.js"
+import { assertHolds, clusterOf } from "./ReleasedFolders.js"
 
 const FILLED = `EXISTS ${Array.from({ length: 30 }, (_, at) => `fill:${at}`).join(" ")}`
 

@@ -6,10 +6,10 @@
 import { afterEach, assert, expect } from "@effect/vitest"
 import { SessionStore } from "../../src/adapters/session/index.js"
 import { connect } from "../../src/promise/index.js"
-import { cleanUp } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
-import { testDataOf } from "./ReleasedFolders.js"
+import { cleanUp } from "./Cluster.js"
 import type { Held } from "./ReleasedFolders.js"
+import { testDataOf } from "./ReleasedFolders.js"
 
 const held: Held = [
   ["DBSIZE", 30],

@@ -9,8 +9,8 @@ import { onTestFinished } from "vitest"
 import { connect } from "../../src/promise/index.js"
 import * as Certificates from "../live/Certificates.js"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
 
 afterEach(cleanUp)
 

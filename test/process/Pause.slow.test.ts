@@ -4,8 +4,8 @@
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { setTimeout } from "node:timers/promises"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
 import { Load } from "./Load.js"
 import { Refusal } from "./RespClient.js"
 

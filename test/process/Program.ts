@@ -2,8 +2,8 @@
  * The built program as a process, with its output and its exit code. Call `endAll` after each test
  * to end all processes.
  */
-import { spawn } from "node:child_process"
 import type { ChildProcess } from "node:child_process"
+import { spawn } from "node:child_process"
 import { existsSync } from "node:fs"
 import { createInterface } from "node:readline"
 import { fileURLToPath } from "node:url"

@@ -4,8 +4,8 @@
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { cleanUp, Cluster } from "./Cluster.js"
 import { Load } from "./Load.js"
-import { Refusal } from "./RespClient.js"
 import type { RespClient } from "./RespClient.js"
+import { Refusal } from "./RespClient.js"
 
 const A_WHILE = 50
 

@@ -3,8 +3,8 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { chmodSync, cpSync, mkdirSync, readdirSync } from "node:fs"
 import * as Path from "node:path"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import { Program } from "./Program.js"
 
 afterEach(cleanUp)

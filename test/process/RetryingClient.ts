@@ -5,8 +5,8 @@
  */
 import { setTimeout } from "node:timers/promises"
 import type { Node } from "./Cluster.js"
-import { Refusal } from "./RespClient.js"
 import type { Reply, RespClient } from "./RespClient.js"
+import { Refusal } from "./RespClient.js"
 
 /** The default of ioredis. */
 const ATTEMPTS = 20

@@ -4,12 +4,12 @@ import * as Net from "node:net"
 import { fileURLToPath } from "node:url"
 import { afterEach, assert, describe, it } from "vitest"
 import * as MemoryShares from "../../src/base/MemoryShares.js"
-import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import { eventually } from "./Eventually.js"
 import { Program } from "./Program.js"
-import { Refusal } from "./RespClient.js"
 import type { RespClient } from "./RespClient.js"
+import { Refusal } from "./RespClient.js"
 
 const MIB = 1024 * 1024
 const shares = MemoryShares.of({ heapBytes: 64 * MIB, machineBytes: 256 * MIB })

@@ -2,8 +2,8 @@
  * SIGTERM: a node that shuts down answers the requests that it has begun.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
 import { Load } from "./Load.js"
 import { Refusal } from "./RespClient.js"
 

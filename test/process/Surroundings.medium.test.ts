@@ -85,8 +85,8 @@ describe.skipIf(process.platform !== "linux")("a log that cannot be written", ()
       const count = () => [process.stdout, process.stderr].map((it) => it.listenerCount("error"))
       const cache = await require("./dist/bundle/promise.cjs").open({
         id: "n1", peers: "n1=127.0.0.1:${(await freePorts(1))[0]}", data: ${
-      JSON.stringify(temporaryFolder())
-    }
+          JSON.stringify(temporaryFolder())
+        }
       })
       await cache.set("key", "value")
       const listeners = count()

@@ -3,8 +3,8 @@
  * machine prints a warning and is skipped.
  */
 import type { TestContext } from "vitest"
-import { isInstalled } from "../Installed.js"
 import type { Name } from "../Installed.js"
+import { isInstalled } from "../Installed.js"
 import { Program } from "./Program.js"
 
 export const skip = (context: TestContext, why: string): never => {

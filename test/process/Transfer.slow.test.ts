@@ -2,8 +2,8 @@
  * Leadership transfers on request and before a leader shuts down, while clients write.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
 import { Load } from "./Load.js"
 import { Program } from "./Program.js"
 

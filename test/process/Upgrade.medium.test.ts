@@ -1,11 +1,11 @@
 /** A rolling upgrade under load, while clients of both versions share values of `cached`. */
 import { afterEach, assert, it } from "@effect/vitest"
 import { join } from "node:path"
-import { onTestFinished } from "vitest"
 import type { TestContext } from "vitest"
+import { onTestFinished } from "vitest"
 import { connect } from "../../src/promise/index.js"
-import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import { contentOf, someOfEachType } from "./Contents.js"
 import { watchLocalReads } from "./LocalReads.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"

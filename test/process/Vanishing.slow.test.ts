@@ -2,8 +2,8 @@
 import { afterEach, assert, expect, it } from "@effect/vitest"
 import { fileURLToPath } from "node:url"
 import { IDLE_MILLIS } from "../../src/contract/ClientCommand.js"
-import { cleanUp, Cluster } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.js"
 import { Program } from "./Program.js"
 
 const script = fileURLToPath(new URL("VanishingClients.mjs", import.meta.url))

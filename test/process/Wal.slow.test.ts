@@ -6,8 +6,8 @@ import { afterAll, afterEach, assert, beforeAll, beforeEach, describe, it } from
 import * as FileSystem from "node:fs"
 import { join } from "node:path"
 import { crc32 } from "node:zlib"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import type { Node } from "./Cluster.js"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
 import { endAll, Program } from "./Program.js"
 
 afterEach(endAll)

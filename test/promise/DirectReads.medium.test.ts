@@ -2,8 +2,8 @@
 import { setImmediate as turn } from "node:timers/promises"
 import { afterEach, assert, beforeEach, describe, expect, it } from "vitest"
 import { SLICE_READS } from "../../src/base/ReadSlices.js"
-import { json, openMemory } from "../../src/promise/index.js"
 import type { RaftCache, ReadOptions } from "../../src/promise/index.js"
+import { json, openMemory } from "../../src/promise/index.js"
 
 let cache: RaftCache
 let nowMillis: number

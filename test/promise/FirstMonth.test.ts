@@ -3,8 +3,8 @@ import { Effect, Option, Schema } from "effect"
 import { afterAll, describe, expect, it, vi } from "vitest"
 import { KeyvStore } from "../../src/adapters/keyv/index.js"
 import { RaftCache } from "../../src/index.js"
-import { json, openMemory } from "../../src/promise/index.js"
 import type * as Promised from "../../src/promise/index.js"
+import { json, openMemory } from "../../src/promise/index.js"
 import { failing } from "../../src/testing/promise/index.js"
 
 const cache = await openMemory()

@@ -214,24 +214,30 @@ describe("a newer snapshot", () => {
 
   it("removes after a restart what it has left", () => {
     const { config, snapshots } = outlived()
-    const state = Raft.boot({ ...config, limits: { ...config.limits, trailingBytes: 0 } }, {
-      hardState: { term: 1, vote: "n1" },
-      snapshot: snapshots.latest,
-      base: id(1, 5),
-      entries: commands(6, 1, 1, 1)
-    })
+    const state = Raft.boot(
+      { ...config, limits: { ...config.limits, trailingBytes: 0 } },
+      {
+        hardState: { term: 1, vote: "n1" },
+        snapshot: snapshots.latest,
+        base: id(1, 5),
+        entries: commands(6, 1, 1, 1)
+      }
+    )
     equal(after(state, tick()).log.base.index, 8)
   })
 
   it("requests that compaction and a vote of the same step in the order of their numbers", () => {
     const { config, snapshots } = outlived()
     const limits = { ...config.limits, trailingBytes: 0 }
-    const state = Raft.boot({ ...config, limits }, {
-      hardState: { term: 1, vote: "n1" },
-      snapshot: snapshots.latest,
-      base: id(1, 5),
-      entries: commands(6, 1, 1, 1)
-    })
+    const state = Raft.boot(
+      { ...config, limits },
+      {
+        hardState: { term: 1, vote: "n1" },
+        snapshot: snapshots.latest,
+        base: id(1, 5),
+        entries: commands(6, 1, 1, 1)
+      }
+    )
     const alone = { ...state, configuration: { ...state.configuration, voters: ["n1"] } }
     const writes = Raft.step(alone, tick(100))[1].filter((action) => "seq" in action)
     equal(writes.map(({ _tag, seq }) => [_tag, seq]), [["Compact", 1], ["Persist", 2]])

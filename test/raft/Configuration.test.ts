@@ -127,11 +127,14 @@ describe("a node that has started from a snapshot", () => {
   it("knows its configuration even if the log begins before any that it knows", () => {
     const limits = { ...States.defaultLimits, snapshotEntries: 2, trailingEntries: 100 }
     const entries = [...commands(1, 1, 1), configured(1, { ...second, index: 3 })]
-    const start = Raft.boot({ ...node().config, limits }, {
-      hardState: { term: 1, vote: undefined },
-      snapshot: snapshotOf(3, { ...second, index: 3 }),
-      entries
-    })
+    const start = Raft.boot(
+      { ...node().config, limits },
+      {
+        hardState: { term: 1, vote: undefined },
+        snapshot: snapshotOf(3, { ...second, index: 3 }),
+        entries
+      }
+    )
     const [state] = run(
       start,
       receive(

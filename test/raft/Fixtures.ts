@@ -8,8 +8,8 @@
 import type { Action, HardState, Observation, Outcome, Persist } from "../../src/raft/Action.js"
 import type { Configuration } from "../../src/raft/Configuration.js"
 import * as Configurations from "../../src/raft/Configuration.js"
-import * as Entries from "../../src/raft/Entry.js"
 import type { Entry } from "../../src/raft/Entry.js"
+import * as Entries from "../../src/raft/Entry.js"
 import type { EntryId, Index, Term } from "../../src/raft/EntryId.js"
 import * as EntryIds from "../../src/raft/EntryId.js"
 import type { Event, NodeId, Propose, Ref } from "../../src/raft/Event.js"
@@ -286,10 +286,12 @@ export interface Situation extends Partial<Config> {
 export const node = (situation: Situation = {}): State => {
   const { log = [], term = 0, vote, voters, ...overrides } = situation
   const bootstrap = voters === undefined ? {} : { bootstrap: Configurations.bootstrap(voters) }
-  return waiting(Raft.boot({ ...config, ...overrides, ...bootstrap }, {
-    hardState: { term, vote },
-    entries: commands(1, ...log)
-  }))
+  return waiting(
+    Raft.boot(
+      { ...config, ...overrides, ...bootstrap },
+      { hardState: { term, vote }, entries: commands(1, ...log) }
+    )
+  )
 }
 
 /** Sets the election timeout that these tests expect. */

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { equals } from "../../src/raft/Entry.js"
 import type { Entry } from "../../src/raft/Entry.js"
+import { equals } from "../../src/raft/Entry.js"
 import * as Log from "../../src/raft/Log.js"
 import { Dice } from "./Dice.js"
 import { command, commands, id } from "./Fixtures.js"
@@ -139,11 +139,10 @@ describe("a slice of a log", () => {
   })
 
   it("has the same size as the range of its entries", () => {
-    equal([Log.rangeBytes(log, 2, 4), Log.rangeBytes(log, 5, 99), Log.rangeBytes(log, 4, 3)], [
-      99,
-      66,
-      0
-    ])
+    equal(
+      [Log.rangeBytes(log, 2, 4), Log.rangeBytes(log, 5, 99), Log.rangeBytes(log, 4, 3)],
+      [99, 66, 0]
+    )
   })
 })
 

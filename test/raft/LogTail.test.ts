@@ -1,13 +1,13 @@
 /** A core that keeps only the tail of its log in memory. Each command here counts 33 bytes. */
 import { describe, expect, it } from "vitest"
-import * as Entries from "../../src/raft/Entry.js"
 import type { Entry } from "../../src/raft/Entry.js"
+import * as Entries from "../../src/raft/Entry.js"
 import type { Event } from "../../src/raft/Event.js"
 import * as Log from "../../src/raft/Log.js"
 import * as LogCompaction from "../../src/raft/snapshots/LogCompaction.js"
 import * as Snapshots from "../../src/raft/snapshots/Snapshot.js"
-import { defaultLimits } from "../../src/raft/State.js"
 import type { Limits } from "../../src/raft/State.js"
+import { defaultLimits } from "../../src/raft/State.js"
 import { Dice } from "./Dice.js"
 import {
   accepted,
@@ -132,10 +132,11 @@ describe("a leader with a follower that is behind", () => {
 
   it("drops unreadable entries that its snapshot covers already", () => {
     const snapshot = { ...Snapshots.none, id: id(1, 5), sizeBytes: 10 }
-    const [state] = run(reading, { _tag: "WantSnapshot", ref: 9 }, {
-      _tag: "SnapshotTaken",
-      snapshot
-    })
+    const [state] = run(
+      reading,
+      { _tag: "WantSnapshot", ref: 9 },
+      { _tag: "SnapshotTaken", snapshot }
+    )
     expect(actionsOf(state, { _tag: "EntriesNotRead", reader: "n3", from: 2 })[0])
       .toMatchObject({ _tag: "Compact", upTo: id(1, 5) })
   })

@@ -5,8 +5,8 @@
  */
 import type { Observation, Outcome, Reply, Send } from "../../src/raft/Action.js"
 import * as Configurations from "../../src/raft/Configuration.js"
-import * as Entries from "../../src/raft/Entry.js"
 import type { Entry } from "../../src/raft/Entry.js"
+import * as Entries from "../../src/raft/Entry.js"
 import type { Index, Term } from "../../src/raft/EntryId.js"
 import type { NodeId, Ref } from "../../src/raft/Event.js"
 import * as Log from "../../src/raft/Log.js"

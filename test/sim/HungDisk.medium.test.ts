@@ -1,7 +1,7 @@
 /** Scripted runs in which the disk of n2 hangs, for cases that few seeds reach. */
 import { expect, it } from "vitest"
-import { defaultLimits } from "../../src/raft/Limits.js"
 import type { Limits } from "../../src/raft/Limits.js"
+import { defaultLimits } from "../../src/raft/Limits.js"
 import type { Fault, Scenario } from "../../src/sim/faults/Scenario.js"
 import * as Simulation from "../../src/sim/Simulation.js"
 import { fault, operation, scenario, set } from "./Scenarios.js"
@@ -74,11 +74,11 @@ it("is not chosen as the successor for answering first", () => {
 it.each([["keeps", 1_000_000, false], ["beyond its bound, ends", 1, true]])(
   "%s its Redis connections",
   (_, aheadBytes, isEnded) => {
-    const marks = marksOf([], { ...SMALL, aheadBytes }, {
-      application: "redis",
-      redisClients: 4,
-      safetyMicros: 12_000_000
-    })
+    const marks = marksOf(
+      [],
+      { ...SMALL, aheadBytes },
+      { application: "redis", redisClients: 4, safetyMicros: 12_000_000 }
+    )
     expect(marks.includes("connection ended for a hung disk")).toBe(isEnded)
   }
 )

@@ -2,8 +2,8 @@
  * Small scenarios for tests of a single fault or feature: a world without faults, which tests can
  * change, and functions that run effects in it.
  */
-import { Effect, Exit } from "effect"
 import type { Fiber } from "effect"
+import { Effect, Exit } from "effect"
 import * as Command from "../../src/contract/Command.js"
 import * as State from "../../src/raft/State.js"
 import type { Request } from "../../src/sim/Application.js"

@@ -6,8 +6,8 @@ import * as Latin1 from "../../src/base/bytes/Latin1.js"
 import type { Application, Machine } from "../../src/sim/Application.js"
 import type { Operation, State } from "../../src/sim/oracles/LinearizabilitySearch.js"
 import type { Report } from "../../src/sim/report/Report.js"
-import { evaluate } from "../chaos/RedisKey.js"
 import type { Answer, Words } from "../chaos/RedisKey.js"
+import { evaluate } from "../chaos/RedisKey.js"
 
 const KEYS = 3
 

@@ -339,10 +339,10 @@ const afterLoad = (state: State, event: Event): Step => {
       return isSettled ? notStored(state) : remove(state, { _tag: "Remove" })
     }
     case "Slow":
-      return [state, [{ _tag: "ServeEarly", callers: "All" }, {
-        _tag: "Relieve",
-        trouble: event.trouble
-      }]]
+      return [state, [
+        { _tag: "ServeEarly", callers: "All" },
+        { _tag: "Relieve", trouble: event.trouble }
+      ]]
     case "Bypassed":
       return notStored(state)
     case "Written":

@@ -2,12 +2,12 @@
 import { Effect } from "effect"
 import * as Command from "../../contract/Command.js"
 import * as Key from "../../contract/Key.js"
-import * as PrefixKeys from "../PrefixKeys.js"
 import type { Page, Sending } from "../PrefixKeys.js"
+import * as PrefixKeys from "../PrefixKeys.js"
 import * as Envelope from "./Envelope.js"
 import type { Trouble } from "./Ports.js"
-import { firstPart } from "./Unsent.js"
 import type { Invalidation } from "./Unsent.js"
+import { firstPart } from "./Unsent.js"
 
 /** The keys that hold values of the cache. A reply that is too long is asked for in halves. */
 const ownOf = <R extends Trouble, W>(
@@ -40,8 +40,12 @@ export const send = <R extends Trouble, W>(
     if (invalidation._tag === "Prefix") {
       const { prefix } = invalidation
       const latest = yield* PrefixKeys.invalidate(requests, prefix)
-      return void (yield* PrefixKeys.remove(requests, prefix, latest, (page) =>
-        ownOf(requests, prefix, page)))
+      return void (yield* PrefixKeys.remove(
+        requests,
+        prefix,
+        latest,
+        (page) => ownOf(requests, prefix, page)
+      ))
     }
     const keys = invalidation.keys.values()
     for (let part = firstPart(keys); part.length > 0; part = firstPart(keys)) {

@@ -2,8 +2,8 @@
  * Notices that the cluster does not serve this process, so that loading caches go to their sources
  * without a timeout for each call. One fiber watches all requests, and only while some wait.
  */
-import { Duration, Effect } from "effect"
 import type { Clock, Scope } from "effect"
+import { Duration, Effect } from "effect"
 import type { Access, Answer, Cancel, Failure, Fetch, Fetched } from "../Access.js"
 import { SlowWrites } from "./SlowWrites.js"
 

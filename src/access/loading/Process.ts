@@ -1,17 +1,17 @@
 /** What the loading caches of one process share, as long as its node or client lives. */
-import { Duration, Effect, FiberId, FiberSet } from "effect"
 import type { Clock, Scope } from "effect"
+import { Duration, Effect, FiberId, FiberSet } from "effect"
 import type { AfterIo } from "../../base/ReadSlices.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Cancel } from "../Access.js"
 import { Alarms } from "./Alarms.js"
-import { Outages } from "./Outages.js"
 import type { Parts as OutageParts } from "./Outages.js"
+import { Outages } from "./Outages.js"
 import { RecentKeys } from "./RecentKeys.js"
 import { Refreshes } from "./Refreshes.js"
 import { Turns } from "./Turns.js"
-import { Unsent } from "./Unsent.js"
 import type { Parts as UnsentParts } from "./Unsent.js"
+import { Unsent } from "./Unsent.js"
 
 /** A slow miss counts as repeated within this time, if its key is among the latest so many. */
 export const REPEATED_MILLIS = 60_000

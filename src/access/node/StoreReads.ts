@@ -37,8 +37,12 @@ export const needsTime = (
   words: Words
 ): boolean =>
   OverdueKeys.exist(store, nowMillis) &&
-  attempt(store.shared.overdue, mode, nowMillis, () =>
-      OverdueKeys.meet(store, positions, words)) ===
+  attempt(
+    store.shared.overdue,
+    mode,
+    nowMillis,
+    () => OverdueKeys.meet(store, positions, words)
+  ) ===
     NEEDS_TIME
 
 /** Calls `look` whenever the node grants the read, until it needs no time. */

@@ -7,17 +7,17 @@
  * A waiter has at most one pop in flight and never ends before it knows that pop's outcome. So an
  * item that was taken is returned to its waiter, or the waiter is told that the outcome is unknown.
  */
-import { Duration, Effect, FiberRef, FiberSet } from "effect"
 import type { Scope } from "effect"
+import { Duration, Effect, FiberRef, FiberSet } from "effect"
 import type { AfterIo } from "../../base/ReadSlices.js"
-import * as Command from "../../contract/Command.js"
 import type { Words } from "../../contract/Command.js"
+import * as Command from "../../contract/Command.js"
 import * as Key from "../../contract/Key.js"
-import { withoutKeys } from "../../contract/KeyPositions.js"
 import type { KeyPositions } from "../../contract/KeyPositions.js"
+import { withoutKeys } from "../../contract/KeyPositions.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { access } from "../../kv/commands/DataCommand.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
+import { access } from "../../kv/commands/DataCommand.js"
 import type { Wait } from "../../kv/commands/Wait.js"
 import type { Database } from "../../kv/store/Database.js"
 import type { Observer } from "../../kv/store/Events.js"
@@ -27,8 +27,8 @@ import { Sender } from "../../node/requests/Sender.js"
 import * as Background from "../../service/Background.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import * as StoreReads from "../node/StoreReads.js"
-import { WaitQueues } from "./WaitQueues.js"
 import type { Line, Place } from "./WaitQueues.js"
+import { WaitQueues } from "./WaitQueues.js"
 
 /** Maximum number of keys of one waiter. The caller of `add` checks it. */
 export const KEYS_LIMIT = 10_000

@@ -6,8 +6,8 @@
 import { Effect } from "effect"
 import type * as RaftCache from "../../cache/RaftCache.js"
 import * as Listing from "./Listing.js"
-import * as StoredRequest from "./StoredRequest.js"
 import type { Request, Unprocessed } from "./StoredRequest.js"
+import * as StoredRequest from "./StoredRequest.js"
 
 /** How far a read looks ahead. Requests that are due later are looked at once in this time. */
 const LOOK_AHEAD_MILLIS = 10_000

@@ -9,8 +9,8 @@ import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/RaftCache.js"
 import * as MessageInbox from "./MessageInbox.js"
 import * as Options from "./Options.js"
-import * as StoredRequest from "./StoredRequest.js"
 import type { Message, Request, Table } from "./StoredRequest.js"
+import * as StoredRequest from "./StoredRequest.js"
 import * as WorkflowRetention from "./WorkflowRetention.js"
 
 /** Options of the store for messages. */

@@ -2,8 +2,8 @@
  * Checks the options of an adapter, for callers without types. A mistake is a defect, because the
  * layers of adapters have no errors in their types.
  */
-import { Effect } from "effect"
 import type { Duration } from "effect"
+import { Effect } from "effect"
 import * as OptionNames from "../../api/OptionNames.js"
 import * as Arguments from "../../cache/Arguments.js"
 

@@ -1,10 +1,10 @@
 /**
  * `raftcache/platform`: the cache as the `KeyValueStore` of `@effect/platform`.
  */
-import { SystemError } from "@effect/platform/Error"
 import type { PlatformError } from "@effect/platform/Error"
-import { KeyValueStore, make } from "@effect/platform/KeyValueStore"
+import { SystemError } from "@effect/platform/Error"
 import type { SchemaStore } from "@effect/platform/KeyValueStore"
+import { KeyValueStore, make } from "@effect/platform/KeyValueStore"
 import { Effect, Either, Layer, Option, Schema } from "effect"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as Arguments from "../../cache/Arguments.js"
@@ -44,16 +44,17 @@ const makeStore = (cache: RaftCache.Service, prefix: string): KeyValueStore => {
     )
   const runAt = <A>(method: string, key: string, request: (name: string) => Request<A>) =>
     run(method, Effect.flatMap(Arguments.name("the key", key), (key) => request(prefix + key)))
-  const modifyAs = <A extends RaftCache.Value>(
-    read: (tx: RaftCache.Transaction, key: string) => Option.Option<A>
-  ) =>
-  (key: string, change: (value: A) => A) =>
-    runAt("modify", key, (name) =>
-      RaftCache.transaction((tx) => {
-        const changed = Option.map(read(tx, name), change)
-        if (Option.isSome(changed)) tx.set(name, changed.value, { keepTtl: true })
-        return Either.right(changed)
-      }))
+  const modifyAs =
+    <A extends RaftCache.Value>(
+      read: (tx: RaftCache.Transaction, key: string) => Option.Option<A>
+    ) =>
+    (key: string, change: (value: A) => A) =>
+      runAt("modify", key, (name) =>
+        RaftCache.transaction((tx) => {
+          const changed = Option.map(read(tx, name), change)
+          if (Option.isSome(changed)) tx.set(name, changed.value, { keepTtl: true })
+          return Either.right(changed)
+        }))
   return make({
     get: (key) => runAt("get", key, cache.get),
     getUint8Array: (key) =>

@@ -4,8 +4,8 @@
  * element.
  */
 import { PersistedQueueError, PersistedQueueStore } from "@effect/experimental/PersistedQueue"
-import { Effect, Either, Exit, Layer, Option, Runtime, Schema, Scope } from "effect"
 import type { Duration } from "effect"
+import { Effect, Either, Exit, Layer, Option, Runtime, Schema, Scope } from "effect"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as Lease from "../../cache/Lease.js"
 import * as RaftCache from "../../cache/RaftCache.js"
@@ -95,29 +95,30 @@ const requeue = ({ items }: Keys, { id }: Claimed, failures: number) =>
  * is counted while the lease is held, so that the next caller sees it. Callers that wait are woken
  * after the lease is released, so that they find the element free.
  */
-const settle = (
-  keys: Keys,
-  claimed: Claimed,
-  maxAttempts: number,
-  release: Effect.Effect<void>
-) =>
-(exit: Exit.Exit<unknown, unknown>) =>
-  Effect.gen(function*() {
-    const failures = Exit.isInterrupted(exit) || Exit.isSuccess(exit) ? 0 : 1
-    if (Exit.isSuccess(exit) || claimed.item.attempts + failures >= maxAttempts) {
-      return yield* finish(keys, claimed)
-    }
-    if (failures > 0) yield* requeue(keys, claimed, failures)
-    yield* release
-    yield* requeue(keys, claimed, 0)
-  }).pipe(
-    Effect.ensuring(release),
-    Effect.catchAll(({ message }) =>
-      Effect.logWarning(
-        `Could not record the outcome of the queue element ${keys.lease(claimed.id)}: ${message}`
+const settle =
+  (
+    keys: Keys,
+    claimed: Claimed,
+    maxAttempts: number,
+    release: Effect.Effect<void>
+  ) =>
+  (exit: Exit.Exit<unknown, unknown>) =>
+    Effect.gen(function*() {
+      const failures = Exit.isInterrupted(exit) || Exit.isSuccess(exit) ? 0 : 1
+      if (Exit.isSuccess(exit) || claimed.item.attempts + failures >= maxAttempts) {
+        return yield* finish(keys, claimed)
+      }
+      if (failures > 0) yield* requeue(keys, claimed, failures)
+      yield* release
+      yield* requeue(keys, claimed, 0)
+    }).pipe(
+      Effect.ensuring(release),
+      Effect.catchAll(({ message }) =>
+        Effect.logWarning(
+          `Could not record the outcome of the queue element ${keys.lease(claimed.id)}: ${message}`
+        )
       )
     )
-  )
 
 /**
  * Like `Effect.addFinalizer`, but also runs the finalizer if the calling fiber is interrupted and

@@ -3,8 +3,8 @@
  */
 import { PersistenceError } from "@effect/cluster/ClusterError"
 import * as RunnerStorage from "@effect/cluster/RunnerStorage"
-import { Effect, Either, ExecutionStrategy, Exit, Layer, Option, Schema, Scope } from "effect"
 import type { Duration } from "effect"
+import { Effect, Either, ExecutionStrategy, Exit, Layer, Option, Schema, Scope } from "effect"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as Lease from "../../cache/Lease.js"
 import * as RaftCache from "../../cache/RaftCache.js"

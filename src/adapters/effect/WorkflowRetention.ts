@@ -13,8 +13,8 @@
 import { Duration, Effect, Either, Option, Predicate, Schedule, Stream } from "effect"
 import * as Keys from "../../cache/Keys.js"
 import * as RaftCache from "../../cache/RaftCache.js"
-import * as StoredRequest from "./StoredRequest.js"
 import type { Request, Table } from "./StoredRequest.js"
+import * as StoredRequest from "./StoredRequest.js"
 
 /** The beginning of the entity types of workflows, and so of the primary keys of their requests. */
 const WORKFLOW = "Workflow/"

@@ -3,10 +3,10 @@
  * (docs/frameworks.md).
  */
 import { EventEmitter } from "node:events"
-import { cacheOf, checkOptions } from "../Opening.js"
 import type { Given } from "../Opening.js"
-import { OrderedKeys } from "./OrderedKeys.js"
+import { cacheOf, checkOptions } from "../Opening.js"
 import type { Entry } from "./OrderedKeys.js"
+import { OrderedKeys } from "./OrderedKeys.js"
 
 export interface KeyvStoreOptions {
   /** The prefix of all keys. Default `keyv:`. */

@@ -15,8 +15,8 @@ import type {
   Internals,
   SetContext
 } from "./Internals.js"
-import { millisOf, Prerenders, tagsOf } from "./Prerenders.js"
 import type { Prerender } from "./Prerenders.js"
+import { millisOf, Prerenders, tagsOf } from "./Prerenders.js"
 import { afterData, afterPage, onResponse } from "./Responses.js"
 import type { Found, Store, Wanted } from "./Store.js"
 

@@ -1,11 +1,11 @@
 /** `raftcache/next`: the shared cache of self-hosted instances of Next.js (docs/frameworks.md). */
-import { checkOptions } from "../Opening.js"
 import type { Given } from "../Opening.js"
+import { checkOptions } from "../Opening.js"
 import * as Builds from "./Build.js"
 import { Connection } from "./Connection.js"
 import * as Incremental from "./Incremental.js"
-import * as Internals from "./Internals.js"
 import type { IncrementalClass, UseCacheHandler } from "./Internals.js"
+import * as Internals from "./Internals.js"
 import * as Tags from "./Tags.js"
 import * as UseCache from "./UseCache.js"
 

@@ -2,8 +2,8 @@
 import type { Effect, Scope } from "effect"
 import * as Shared from "../../api/CachedCalls.js"
 import type { DurationInput, RaftCache, ReadError } from "../CacheService.js"
-import { cached } from "./Cached.js"
 import type { LoadingCache } from "./Cached.js"
+import { cached } from "./Cached.js"
 
 /** Options of `cachedCalls`. */
 export interface CachedCallsOptions extends Shared.Options<DurationInput> {}

@@ -2,8 +2,8 @@
  * Makes the service `RaftCache` from the services of a node. The node may run in production or in a
  * test.
  */
-import { Context, Effect, Either, Layer, Option } from "effect"
 import type { Clock } from "effect"
+import { Context, Effect, Either, Layer, Option } from "effect"
 import * as Headcount from "../../access/node/Headcount.js"
 import * as LocalStore from "../../access/node/LocalStore.js"
 import * as AsyncContext from "../../live/AsyncContext.js"
@@ -17,9 +17,9 @@ import * as Members from "../../service/Members.js"
 import * as Arguments from "../Arguments.js"
 import * as CacheError from "../CacheError.js"
 import { Invalid, UnknownOutcome } from "../CacheError.js"
+import type { MembersChange, WriteError } from "../CacheService.js"
 import * as CacheService from "../CacheService.js"
 import { RaftCache } from "../CacheService.js"
-import type { MembersChange, WriteError } from "../CacheService.js"
 import * as CallOptions from "../CallOptions.js"
 import * as KeyRequests from "../KeyRequests.js"
 import * as Lifetime from "../Lifetime.js"
@@ -44,8 +44,12 @@ const check = (change: MembersChange): Either.Either<Change, Invalid> =>
     const { add, expected, remove } = yield* CallOptions.check(change, CallOptions.members)
     return {
       add: yield* Arguments.list("members to add", `[${MEMBER}]`, add ?? [], newMember),
-      remove: yield* Arguments.list("members to remove", `["n1"]`, remove ?? [], (id) =>
-        Arguments.text("the id of a member to remove", id)),
+      remove: yield* Arguments.list(
+        "members to remove",
+        `["n1"]`,
+        remove ?? [],
+        (id) => Arguments.text("the id of a member to remove", id)
+      ),
       expected: expected === undefined ? undefined : yield* Arguments.revision(expected)
     }
   })

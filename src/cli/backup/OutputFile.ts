@@ -1,6 +1,6 @@
 /** Writes the file of `backup` or `export`, so that it is either complete or as it was before. */
-import { Effect } from "effect"
 import type { Scope } from "effect"
+import { Effect } from "effect"
 import { randomUUID } from "node:crypto"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"

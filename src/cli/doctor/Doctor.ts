@@ -1,7 +1,7 @@
 /** `raftcache doctor`: says in its first line why there is no leader, or that all is well. */
 import { Data, Effect, Either, FiberRef, HashSet, Logger } from "effect"
-import { NOT_A_NODE } from "../../live/RedisClient.js"
 import type { RedisClientError } from "../../live/RedisClient.js"
+import { NOT_A_NODE } from "../../live/RedisClient.js"
 import { monotonicNow } from "../../service/MonotonicTime.js"
 import * as CommandFlags from "../CommandFlags.js"
 import * as Flags from "../Flags.js"

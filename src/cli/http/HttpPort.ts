@@ -4,8 +4,8 @@
  * module and its packages are loaded only with the flag.
  */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
-import { Data, Effect } from "effect"
 import type { Scope } from "effect"
+import { Data, Effect } from "effect"
 import * as Http from "node:http"
 import type { Duplex } from "node:stream"
 import type { LocalStore } from "../../access/node/LocalStore.js"

@@ -1,8 +1,8 @@
 /** Draws one plot of the status page, as SVG. */
-import { html } from "../../base/Html.js"
 import type { Html } from "../../base/Html.js"
-import { SAMPLE_MILLIS, SAMPLES_LIMIT } from "./History.js"
+import { html } from "../../base/Html.js"
 import type { Sample } from "./History.js"
+import { SAMPLE_MILLIS, SAMPLES_LIMIT } from "./History.js"
 
 /** The names of a unit, each `step` times as large as the previous one. */
 export interface Unit {
@@ -54,10 +54,10 @@ export const render = ({ lines, title, unit }: Plot, samples: ReadonlyArray<Samp
     return html`<span class="line${line}">${name}
       <b>${value === undefined ? "–" : format(value, unit)}</b></span>`
   })
-  const grid = [0, top / 2, top].map((value) =>
-    html`<path class="grid" d="M${LEFT} ${y(value)}H${RIGHT}"/>
-      <text x="${LEFT - 6}" y="${y(value)}" dy="4" text-anchor="end">${format(value, unit)}</text>`
-  )
+  const grid = [0, top / 2, top].map((
+    value
+  ) => html`<path class="grid" d="M${LEFT} ${y(value)}H${RIGHT}"/>
+      <text x="${LEFT - 6}" y="${y(value)}" dy="4" text-anchor="end">${format(value, unit)}</text>`)
   // Of close elections, only the last has a label.
   let freeX = Infinity
   const marks = shown.filter(({ newLeader }) => newLeader !== undefined).toReversed().map(

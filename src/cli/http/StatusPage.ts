@@ -2,8 +2,8 @@
  * The status page: the cluster as one node knows it, and the last minutes of that node. The node
  * renders all of it, so the page needs its script only to stay current.
  */
-import { html } from "../../base/Html.js"
 import type { Html } from "../../base/Html.js"
+import { html } from "../../base/Html.js"
 import { VERSION } from "../../live/Version.js"
 import type { MemberStatus, Status } from "../../node/Node.js"
 import * as Diagnosis from "../doctor/Diagnosis.js"

@@ -2,19 +2,19 @@
  * The import of an RDB file. As from a server, a key whose writes an election has interrupted is
  * written anew from its beginning: from memory if it is in one batch, and otherwise from the file.
  */
-import { Clock, Effect } from "effect"
 import type { Scope } from "effect"
-import { FileReader, RdbError } from "../../kv/rdb/FileReader.js"
+import { Clock, Effect } from "effect"
 import type { Head } from "../../kv/rdb/FileReader.js"
+import { FileReader, RdbError } from "../../kv/rdb/FileReader.js"
 import { codeOf } from "../../live/SystemError.js"
 import { CommandError } from "../CommandError.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as Aof from "./Aof.js"
-import { isTransient, toError } from "./Copier.js"
 import type { Copier } from "./Copier.js"
+import { isTransient, toError } from "./Copier.js"
 import * as Destination from "./Destination.js"
-import { FileBatches } from "./FileBatches.js"
 import type { Batch } from "./FileBatches.js"
+import { FileBatches } from "./FileBatches.js"
 import * as Gzip from "./Gzip.js"
 import type { RdbFile } from "./RdbFile.js"
 

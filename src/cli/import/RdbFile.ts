@@ -1,6 +1,6 @@
 /** The file that `--from` names instead of an address. */
-import { Effect, Either } from "effect"
 import type { Scope } from "effect"
+import { Effect, Either } from "effect"
 import * as Files from "node:fs/promises"
 import * as InputFile from "../../live/InputFile.js"
 import { codeOf } from "../../live/SystemError.js"

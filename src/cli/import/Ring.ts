@@ -2,15 +2,15 @@
  * An import into several clusters behind Envoy (docs/scaling.md). Only the proxy knows the cluster
  * of a key, so writes go through it. Everything else is asked of the clusters themselves.
  */
-import { Array as Arrays, Effect } from "effect"
 import type { Scope } from "effect"
+import { Array as Arrays, Effect } from "effect"
 import type { Address, Command } from "../../live/RedisClient.js"
-import { isError, reasonOf } from "../../wire/RespValue.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
+import { isError, reasonOf } from "../../wire/RespValue.js"
 import { CommandError } from "../CommandError.js"
 import * as ProbeKeys from "./ProbeKeys.js"
-import { open as connect } from "./Server.js"
 import type { Server } from "./Server.js"
+import { open as connect } from "./Server.js"
 
 /** So many keys are tried for each cluster. One that has its share of the ring gets some. */
 const PROBES = 256

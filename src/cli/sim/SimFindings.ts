@@ -8,8 +8,8 @@ import type { Report, Violation } from "../../sim/report/Report.js"
 import type { Progress } from "../../sim/report/Shrink.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as SimSeed from "./SimSeed.js"
-import { messageOf, printNote, printResult, repeat, SimError } from "./SimSession.js"
 import type { Run, Session } from "./SimSession.js"
+import { messageOf, printNote, printResult, repeat, SimError } from "./SimSession.js"
 import { count, plural } from "./SimText.js"
 
 const write = (

@@ -3,8 +3,8 @@
  * one seed at a time, so that the seed that crashed it is known. Sending several at once would not
  * be faster, because a simulation takes much longer than a message to a thread.
  */
-import { Effect } from "effect"
 import type { Scope } from "effect"
+import { Effect } from "effect"
 import { Worker } from "node:worker_threads"
 import type { Report } from "../../sim/report/Report.js"
 import type { Progress, Shrunk } from "../../sim/report/Shrink.js"

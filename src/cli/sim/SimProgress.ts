@@ -2,10 +2,10 @@
  * Shows the progress of `raftcache sim` on stderr: on a terminal as a bar that is redrawn in place,
  * elsewhere as a line every few seconds, so that a log file stays short.
  */
-import { Duration, Effect } from "effect"
 import type { Scope } from "effect"
-import * as ProgressBar from "../ProgressBar.js"
+import { Duration, Effect } from "effect"
 import type { Terminal } from "../ProgressBar.js"
+import * as ProgressBar from "../ProgressBar.js"
 import * as SimText from "./SimText.js"
 
 export interface Position extends ProgressBar.Position {

@@ -3,7 +3,6 @@
  * time.
  */
 import * as FaultText from "../../sim/faults/FaultText.js"
-import { nodeId } from "../../sim/faults/Scenario.js"
 import type {
   ClockConditions,
   Delay,
@@ -15,6 +14,7 @@ import type {
   Scenario,
   Schedule
 } from "../../sim/faults/Scenario.js"
+import { nodeId } from "../../sim/faults/Scenario.js"
 import * as TimeoutText from "../../sim/faults/TimeoutText.js"
 import { count, micros, plural } from "./SimText.js"
 

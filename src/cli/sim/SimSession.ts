@@ -1,8 +1,8 @@
 /**
  * The types and the print functions that the modules of `raftcache sim` share.
  */
-import { Data, Effect } from "effect"
 import type { Scope } from "effect"
+import { Data, Effect } from "effect"
 import { isStandardOutput } from "../../live/InputFile.js"
 import type { DecisionLog } from "../../sim/engine/DecisionLog.js"
 import type { Scenario } from "../../sim/faults/Scenario.js"

@@ -3,13 +3,13 @@
  * is not a member. It takes its connections, time and chance from services, so that the simulator
  * runs the same code as an application.
  */
-import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
 import type { Scope } from "effect"
+import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
 import type { Access } from "../../access/Access.js"
 import * as PseudoRandom from "../../base/PseudoRandom.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
-import { ClientNetwork } from "../../service/ClientNetwork.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
+import { ClientNetwork } from "../../service/ClientNetwork.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { ClientLimits } from "../Limits.js"
 import type { NearCache } from "./NearCache.js"

@@ -2,8 +2,8 @@
  * Tells the node which keys a near cache has answered, or it would evict the hottest ones first.
  */
 import type { Key } from "../../contract/Key.js"
-import { USED_KEYS } from "../Protocol.js"
 import type { Hits } from "../Protocol.js"
+import { USED_KEYS } from "../Protocol.js"
 
 /** The least time between two batches. */
 const BATCH_MILLIS = 50

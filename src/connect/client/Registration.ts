@@ -4,8 +4,8 @@
  * that only reads leaves nothing in the cluster.
  */
 import type { Cancel, Failure, LeaseWatcher } from "../../access/Access.js"
-import * as ClientCommand from "../../contract/ClientCommand.js"
 import type { Credentials } from "../../contract/ClientCommand.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { Connection } from "./Connection.js"
 import type { Failover } from "./Failover.js"

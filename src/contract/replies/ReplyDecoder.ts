@@ -4,8 +4,8 @@
  * (Steps.ts) as it is decoded.
  */
 import * as VarInt from "../../base/bytes/VarInt.js"
-import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { DeferredReply } from "./DeferredReply.js"
 import * as EncodedReply from "./EncodedReply.js"
 import type { Reply } from "./Reply.js"

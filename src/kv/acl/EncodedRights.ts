@@ -5,8 +5,8 @@
 import * as Fields from "../../base/bytes/Fields.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { PatternList } from "./PatternList.js"
-import * as Permissions from "./Permissions.js"
 import type { Granted, Rights } from "./Permissions.js"
+import * as Permissions from "./Permissions.js"
 
 /** Maximum length of encoded rights. Every entry with a script of the user repeats them. */
 export const LIMIT_BYTES = 64 * 1024

@@ -8,8 +8,8 @@ import * as DeferredReply from "../../contract/replies/DeferredReply.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import type { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
 import type { Store } from "../store/Store.js"
-import { CLIENTS_LIMIT } from "./ClientTable.js"
 import type { Row } from "./ClientTable.js"
+import { CLIENTS_LIMIT } from "./ClientTable.js"
 
 /** A longer reply is sent for the entry that applies the write, but is not kept. */
 export const REPLY_LIMIT_BYTES = 1_024

@@ -5,8 +5,8 @@
  * neither FLUSHALL nor the memory limit affects it: it has limits of its own.
  */
 import * as Fields from "../../base/bytes/Fields.js"
-import { UNANSWERED_LIMIT } from "../../contract/ClientCommand.js"
 import type { Credentials, OpenClient } from "../../contract/ClientCommand.js"
+import { UNANSWERED_LIMIT } from "../../contract/ClientCommand.js"
 import { CLIENT } from "../values/SnapshotKind.js"
 
 export const CLIENTS_LIMIT = 10_000

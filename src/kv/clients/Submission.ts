@@ -3,8 +3,8 @@
  * in the log, so this is what keeps a client from setting the time, evicting keys, ending the
  * leases or rows of others, and choosing the settings of its scripts.
  */
-import * as ClientCommand from "../../contract/ClientCommand.js"
 import type { CloseClient, Once, OpenClient } from "../../contract/ClientCommand.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
 import * as Command from "../../contract/Command.js"
 import { ARGUMENTS_LIMIT } from "../../contract/Command.js"
 import * as Key from "../../contract/Key.js"

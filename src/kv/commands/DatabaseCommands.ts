@@ -2,8 +2,8 @@
 import * as Levels from "../../contract/Levels.js"
 import { keyAt, matches } from "../../contract/Words.js"
 import * as CommandCost from "./CommandCost.js"
-import { access, entriesOf, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.js"
 import type { Context, DataCommand, Run } from "./DataCommand.js"
+import { access, entriesOf, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.js"
 import * as Selection from "./Selection.js"
 
 export const SAME_OBJECT = "ERR source and destination objects are the same"

@@ -6,8 +6,8 @@
 import * as Levels from "../../contract/Levels.js"
 import type { Database } from "../store/Database.js"
 import { ofKey } from "./CommandCost.js"
-import { sizeOf } from "./LargeWrites.js"
 import type { LargeWrite } from "./LargeWrites.js"
+import { sizeOf } from "./LargeWrites.js"
 
 export type Estimate = (write: LargeWrite) => number
 

@@ -3,8 +3,8 @@
  * a key, ranges of indexes, and replies with many items.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import { STEP_BYTES } from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
 import type { Key } from "../../contract/Key.js"
 import { tooLong } from "../../contract/replies/Reply.js"
@@ -13,8 +13,8 @@ import type { Database } from "../store/Database.js"
 import type { Tree } from "../values/Tree.js"
 import { workOf } from "../values/TreeType.js"
 import type { Collection, CollectionType } from "../values/Value.js"
-import { access, collectionIn, lookUp, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 import type { Context, Run } from "./DataCommand.js"
+import { access, collectionIn, lookUp, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 
 /**
  * `value` is undefined if the key does not exist. It must be modified only by `Database.change`.

@@ -15,6 +15,7 @@ import { typeOf, types } from "../types/Types.js"
 import * as Size from "../values/Size.js"
 import * as CommandCost from "./CommandCost.js"
 import { SAME_OBJECT } from "./DatabaseCommands.js"
+import type { Context, DataCommand, Run } from "./DataCommand.js"
 import {
   access,
   entriesOf,
@@ -28,7 +29,6 @@ import {
   UNCERTAIN,
   UNORDERED
 } from "./DataCommand.js"
-import type { Context, DataCommand, Run } from "./DataCommand.js"
 import type { ReplyTypes } from "./Description.js"
 import * as Growth from "./Growth.js"
 import * as KeyReads from "./KeyReads.js"

@@ -4,14 +4,14 @@
  * its pages are short.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Patterns from "../../base/bytes/Pattern.js"
 import type { Matcher } from "../../base/bytes/Pattern.js"
+import * as Patterns from "../../base/bytes/Pattern.js"
 import * as Steps from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
 import type { Key } from "../../contract/Key.js"
 import * as Keys from "../../contract/Key.js"
-import { tooLong } from "../../contract/replies/Reply.js"
 import type { Reply } from "../../contract/replies/Reply.js"
+import { tooLong } from "../../contract/replies/Reply.js"
 import { keyAt } from "../../contract/Words.js"
 import { RefStack } from "../memory/RefStack.js"
 import type { Database } from "../store/Database.js"

@@ -2,8 +2,8 @@
  * The replies to MGET and HMGET: the values of several keys or fields, which may be long and many.
  */
 import * as Steps from "../../base/Steps.js"
-import { tooLong } from "../../contract/replies/Reply.js"
 import type { Reply } from "../../contract/replies/Reply.js"
+import { tooLong } from "../../contract/replies/Reply.js"
 import type { Context } from "./DataCommand.js"
 
 export type ManyValues = ReadonlyArray<Uint8Array | undefined>

@@ -6,8 +6,8 @@ import * as Integer from "../../base/bytes/Integer.js"
 import type { Words } from "../../contract/Command.js"
 import { keyAt, matches } from "../../contract/Words.js"
 import * as CommandCost from "./CommandCost.js"
-import { entriesOf, LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 import type { DataCommand, Run } from "./DataCommand.js"
+import { entriesOf, LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 
 /**
  * Returns the error if the options are invalid. Valid options have no effect: a value is always

@@ -4,8 +4,8 @@
  */
 import { WORDS_AT_ONCE } from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
-import { indexesOf, namesAllKeys } from "../../contract/KeyPositions.js"
 import type { KeyPositions } from "../../contract/KeyPositions.js"
+import { indexesOf, namesAllKeys } from "../../contract/KeyPositions.js"
 import { keyAt } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"
 

@@ -6,8 +6,8 @@
  * cluster (redis/server/Request.ts). A script gets the number that its entry states.
  */
 import type { Reach } from "../store/Events.js"
-import { entriesOf } from "./DataCommand.js"
 import type { DataCommand, Run } from "./DataCommand.js"
+import { entriesOf } from "./DataCommand.js"
 import * as SubscriberCounts from "./SubscriberCounts.js"
 
 const publish = (reach: Reach): Run => ([, channel, payload], context) => {

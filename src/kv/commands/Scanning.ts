@@ -4,14 +4,14 @@
  */
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Patterns from "../../base/bytes/Pattern.js"
 import type { Matcher, Pattern } from "../../base/bytes/Pattern.js"
+import * as Patterns from "../../base/bytes/Pattern.js"
 import { VISIT_BYTES } from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
 import type { Reply } from "../../contract/replies/Reply.js"
 import { matches } from "../../contract/Words.js"
-import { PART_LIMIT, PLACES } from "../values/HashOrderedMap.js"
 import type { Page, Placed } from "../values/HashOrderedMap.js"
+import { PART_LIMIT, PLACES } from "../values/HashOrderedMap.js"
 import type * as CommandCost from "./CommandCost.js"
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
 

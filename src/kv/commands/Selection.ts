@@ -3,8 +3,8 @@
  * of the requests after it: a connection, a transaction and a script each carry it out themselves.
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import { DATABASES } from "../../contract/Command.js"
 import type { Words } from "../../contract/Command.js"
+import { DATABASES } from "../../contract/Command.js"
 import * as Levels from "../../contract/Levels.js"
 import { matches } from "../../contract/Words.js"
 import type { Database } from "../store/Database.js"

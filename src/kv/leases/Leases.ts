@@ -14,8 +14,8 @@
 import type { Key } from "../../contract/Key.js"
 import type { Overdue, RenewLeases, TakeLease, YieldClaims } from "../../contract/LeaseCommand.js"
 import { CLAIM, claimOf } from "../../contract/LeaseNames.js"
-import { LeaseQueue, LeaseRequest } from "./LeaseQueue.js"
 import type { LeaseProcess } from "./LeaseQueue.js"
+import { LeaseQueue, LeaseRequest } from "./LeaseQueue.js"
 import { DeletedTags } from "./Tags.js"
 
 /**

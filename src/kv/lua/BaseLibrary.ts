@@ -3,12 +3,12 @@ import type { Context } from "./Context.js"
 import { ArgumentError, libraryError, LuaError } from "./Errors.js"
 import { apply, index, isSame, isText, metamethodOf, metatableOf } from "./Metamethods.js"
 import { INSTRUCTION_WORK } from "./Meter.js"
-import { library, Native, tryCall, VALUES_LIMIT } from "./Native.js"
 import type { Body } from "./Native.js"
+import { library, Native, tryCall, VALUES_LIMIT } from "./Native.js"
 import { isBlankFrom, toNumber, toText } from "./Numbers.js"
 import { Table } from "./Table.js"
-import { isTruthy, LuaFunction, Reference, typeOf } from "./Value.js"
 import type { Value } from "./Value.js"
+import { isTruthy, LuaFunction, Reference, typeOf } from "./Value.js"
 
 /** How often `xpcall` calls a handler that fails with the handler's own error. */
 const HANDLER_TRIES = 200

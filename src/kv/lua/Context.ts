@@ -4,8 +4,8 @@
  */
 import { Exhausted } from "./Errors.js"
 import type { Meter } from "./Meter.js"
-import { ENTRIES_LIMIT } from "./Table.js"
 import type { Table } from "./Table.js"
+import { ENTRIES_LIMIT } from "./Table.js"
 import type { Reference, Value } from "./Value.js"
 
 /** What all runs share. It is read-only, so nothing survives a run. */

@@ -7,11 +7,11 @@ import type { Context } from "./Context.js"
 import { ArgumentError, libraryError, LuaError } from "./Errors.js"
 import { Closure } from "./Frame.js"
 import type { Meter } from "./Meter.js"
-import { library, Native } from "./Native.js"
 import type { Arguments, Body, Call, Task } from "./Native.js"
+import { library, Native } from "./Native.js"
 import { toText } from "./Numbers.js"
-import { Reference } from "./Value.js"
 import type { LuaFunction, Value } from "./Value.js"
+import { Reference } from "./Value.js"
 
 /** An estimate of the memory in V8, without frames. */
 const COROUTINE_BYTES = 256

@@ -4,17 +4,17 @@
  */
 import type { Instruction, Variable } from "./Bytecode.js"
 import type { Context } from "./Context.js"
-import { runtimeError } from "./Errors.js"
 import type { LuaError } from "./Errors.js"
+import { runtimeError } from "./Errors.js"
 import { flattened } from "./JoinedStrings.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Meter } from "./Meter.js"
-import { call } from "./Native.js"
+import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Task } from "./Native.js"
+import { call } from "./Native.js"
 import { toText } from "./Numbers.js"
 import { checkKey, Table } from "./Table.js"
-import { isTruthy, LuaFunction, typeOf } from "./Value.js"
 import type { Value } from "./Value.js"
+import { isTruthy, LuaFunction, typeOf } from "./Value.js"
 
 /** The longest chain of `__index` or `__newindex`: C's `MAXTAGLOOP`. */
 const CHAIN_LIMIT = 100

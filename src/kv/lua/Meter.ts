@@ -3,8 +3,8 @@
  * it is allocated and is never given back. Nothing that is counted depends on the engine, so all
  * replicas reach a count at the same instruction.
  */
-import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import { STEP_BYTES } from "../../base/Steps.js"
 import { Exhausted } from "./Errors.js"
 
 /** The work of one instruction, and of anything else that takes some tens of nanoseconds. */

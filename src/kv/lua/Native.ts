@@ -24,8 +24,8 @@ import { ArgumentError } from "./Errors.js"
 import type { Meter } from "./Meter.js"
 import { toNumber, toText } from "./Numbers.js"
 import { Table } from "./Table.js"
-import { LuaFunction, typeOf } from "./Value.js"
 import type { Value } from "./Value.js"
+import { LuaFunction, typeOf } from "./Value.js"
 
 /** The most arguments and results of a library function together: C's `LUAI_MAXCSTACK`. */
 export const VALUES_LIMIT = 8_000

@@ -1,7 +1,7 @@
 /** Lua's conversions between numbers and strings. They count their work. */
 import * as Double from "../../base/bytes/Double.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Meter } from "./Meter.js"
+import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Value } from "./Value.js"
 
 /** Lua writes numbers as `%.14g`. */

@@ -2,21 +2,21 @@
  * What each instruction does (Bytecode.ts). Plain values are handled at once. What may need a
  * metamethod is left to a task, which the call stack runs like a call.
  */
-import { Op } from "./Bytecode.js"
 import type { Instruction } from "./Bytecode.js"
+import { Op } from "./Bytecode.js"
 import type { CallStack } from "./CallStack.js"
 import { runtimeError } from "./Errors.js"
-import { Closure } from "./Frame.js"
 import type { Frame } from "./Frame.js"
+import { Closure } from "./Frame.js"
 import { globalOf } from "./Globals.js"
 import { power } from "./library/MathLibrary.js"
 import * as Metamethods from "./Metamethods.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
 import type { Meter } from "./Meter.js"
+import { INSTRUCTION_WORK } from "./Meter.js"
 import { toNumber } from "./Numbers.js"
 import { readonlyError, Table } from "./Table.js"
-import { isTruthy } from "./Value.js"
 import type { Value } from "./Value.js"
+import { isTruthy } from "./Value.js"
 
 type Operation = (frame: Frame, instruction: Instruction, stack: CallStack) => void
 

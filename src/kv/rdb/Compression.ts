@@ -2,8 +2,8 @@
  * Compresses the strings of a payload with LZF, which Input.ts reads. A script can see the bytes,
  * so they may change only with the feature level.
  */
-import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
+import { STEP_BYTES } from "../../base/Steps.js"
 import { Encoding, Length } from "./Format.js"
 import { Output } from "./Output.js"
 

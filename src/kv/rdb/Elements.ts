@@ -7,8 +7,8 @@ import * as FixedIntegers from "../../base/bytes/FixedIntegers.js"
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import { Listpack, LISTPACK_HEADER_BYTES, LISTPACK_MANY } from "./Format.js"
-import { signedAt } from "./Input.js"
 import type { Input } from "./Input.js"
+import { signedAt } from "./Input.js"
 
 type Element = Uint8Array | number | bigint
 

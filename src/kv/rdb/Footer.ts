@@ -1,6 +1,6 @@
 /** The end of a payload (Format.ts): the version of its format, and the checksum. */
-import { STEP_BYTES } from "../../base/Steps.js"
 import type { StepsTo } from "../../base/Steps.js"
+import { STEP_BYTES } from "../../base/Steps.js"
 import { Crc64 } from "./Crc64.js"
 import { CHECKSUM_BYTES, VERSION_BYTES } from "./Format.js"
 import type { Output } from "./Output.js"

@@ -4,13 +4,14 @@
  * change only with the feature level (docs/adr/0038-rdb.md).
  */
 import * as Integer from "../../base/bytes/Integer.js"
-import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
+import { STEP_BYTES } from "../../base/Steps.js"
 import type { Words } from "../../contract/Command.js"
 import * as Levels from "../../contract/Levels.js"
 import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
 import { keyAt, matches } from "../../contract/Words.js"
 import type { CommandCost } from "../commands/CommandCost.js"
+import type { Context, DataCommand } from "../commands/DataCommand.js"
 import {
   access,
   entriesOf,
@@ -20,7 +21,6 @@ import {
   OVERWRITES,
   SYNTAX_ERROR
 } from "../commands/DataCommand.js"
-import type { Context, DataCommand } from "../commands/DataCommand.js"
 import * as ExpiryOptions from "../commands/ExpiryOptions.js"
 import * as LargeWrites from "../commands/LargeWrites.js"
 import type { KeyRecord } from "../store/KeyRecord.js"
@@ -29,8 +29,8 @@ import { Hash } from "../types/hash/Hash.js"
 import type { Value } from "../values/Value.js"
 import * as Footer from "./Footer.js"
 import { Version } from "./Format.js"
-import { Input, RdbError } from "./Input.js"
 import type { Reading } from "./Input.js"
+import { Input, RdbError } from "./Input.js"
 import type { Part } from "./Parts.js"
 import { ValueBuilder } from "./ValueBuilder.js"
 import { readerOf } from "./ValueReader.js"

@@ -4,17 +4,17 @@
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import * as Command from "../../contract/Command.js"
-import { UNKNOWN } from "../types/stream/Group.js"
 import type { Pending } from "../types/stream/Group.js"
-import * as StreamId from "../types/stream/StreamId.js"
+import { UNKNOWN } from "../types/stream/Group.js"
 import type { Id } from "../types/stream/StreamId.js"
+import * as StreamId from "../types/stream/StreamId.js"
 import { NAME_LIMIT_BYTES } from "../types/stream/Tuples.js"
 import { Elements } from "./Elements.js"
 import { EntryFlag, Type } from "./Format.js"
-import { viewOf } from "./Input.js"
 import type { Input, Reading } from "./Input.js"
-import { Batches, measure } from "./Parts.js"
+import { viewOf } from "./Input.js"
 import type { Part } from "./Parts.js"
+import { Batches, measure } from "./Parts.js"
 
 const ID_BYTES = 16
 

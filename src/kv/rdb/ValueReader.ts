@@ -5,14 +5,14 @@
 import * as Double from "../../base/bytes/Double.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { TypeName } from "../types/Types.js"
-import { Elements } from "./Elements.js"
 import type { Packing } from "./Elements.js"
+import { Elements } from "./Elements.js"
 import { readModuleName, skipArray, skipModule } from "./Foreign.js"
 import { Container, Type, Version } from "./Format.js"
-import { viewOf } from "./Input.js"
 import type { Input, Reading } from "./Input.js"
-import { Batches, measure } from "./Parts.js"
+import { viewOf } from "./Input.js"
 import type { Field, Items, Part, Scored } from "./Parts.js"
+import { Batches, measure } from "./Parts.js"
 import { readStream } from "./StreamReader.js"
 
 export interface ValueReader {

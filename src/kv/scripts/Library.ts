@@ -4,20 +4,20 @@
  * the top level reaches no data, no time and no random numbers. So it does the same each time.
  */
 import type { StepsTo } from "../../base/Steps.js"
-import { Context } from "../lua/Context.js"
 import type { Environment } from "../lua/Context.js"
+import { Context } from "../lua/Context.js"
 import { LuaError } from "../lua/Errors.js"
 import { guard } from "../lua/Globals.js"
 import { libraries } from "../lua/library/Libraries.js"
 import * as Lua from "../lua/Lua.js"
-import { INSTRUCTION_WORK } from "../lua/Meter.js"
 import type { Meter } from "../lua/Meter.js"
-import { library, Native } from "../lua/Native.js"
+import { INSTRUCTION_WORK } from "../lua/Meter.js"
 import type { Arguments, Body } from "../lua/Native.js"
+import { library, Native } from "../lua/Native.js"
 import { toText } from "../lua/Numbers.js"
 import { Table } from "../lua/Table.js"
-import { LuaFunction } from "../lua/Value.js"
 import type { Value } from "../lua/Value.js"
+import { LuaFunction } from "../lua/Value.js"
 import type { LibraryFunction } from "../store/LibraryTable.js"
 import { failure, log, LOG_LEVELS, VERSION } from "./RedisLibrary.js"
 import * as Script from "./Script.js"
@@ -118,9 +118,11 @@ const named = (table: Value, meter: Meter): Registered => {
         : fail("callback argument given to redis.register_function must be a function")
     } else if (field !== "flags") fail("unknown argument given to redis.register_function")
     else if (value instanceof Table) flags = flagsIn(value, meter)
-    else {fail(
+    else {
+      fail(
         "flags argument to redis.register_function must be a table representing function flags"
-      )}
+      )
+    }
   }
   return {
     name: name ?? fail("redis.register_function must get a function name argument"),

@@ -6,8 +6,8 @@ import * as Footer from "../rdb/Footer.js"
 import { Opcode, Version } from "../rdb/Format.js"
 import { Input, RdbError } from "../rdb/Input.js"
 import { Output } from "../rdb/Output.js"
-import { FULL, LIMIT_BYTES, OVERHEAD_BYTES } from "../store/LibraryTable.js"
 import type { Library } from "../store/LibraryTable.js"
+import { FULL, LIMIT_BYTES, OVERHEAD_BYTES } from "../store/LibraryTable.js"
 
 export function* write(libraries: ReadonlyArray<Library>): StepsTo<Uint8Array> {
   const output = new Output()

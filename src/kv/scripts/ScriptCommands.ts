@@ -9,16 +9,16 @@ import type { Words } from "../../contract/Command.js"
 import * as Levels from "../../contract/Levels.js"
 import { matches } from "../../contract/Words.js"
 import { little } from "../commands/CommandCost.js"
+import type { DataCommand, Run } from "../commands/DataCommand.js"
 import {
   entriesOf,
   NOT_AN_INTEGER,
   READS_AND_CHANGES,
   READS_VALUE
 } from "../commands/DataCommand.js"
-import type { DataCommand, Run } from "../commands/DataCommand.js"
 import type { Find } from "./Caller.js"
-import { evaluate, load, NO_SCRIPT, textOf } from "./Evaluation.js"
 import type { Input } from "./Evaluation.js"
+import { evaluate, load, NO_SCRIPT, textOf } from "./Evaluation.js"
 
 const SHA_BYTES = 40
 const KEYS_AT = 3

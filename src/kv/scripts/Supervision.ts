@@ -9,8 +9,8 @@ import type { Context } from "../commands/DataCommand.js"
 import type { Meter } from "../lua/Meter.js"
 import { ceilingOf } from "../store/Eviction.js"
 import type { Undo } from "../store/Undo.js"
-import { Trial } from "./Trial.js"
 import type { MemoryGuard, Outcome, Subject } from "./Trial.js"
+import { Trial } from "./Trial.js"
 
 export type Stop = Exclude<Outcome, "Keep">
 

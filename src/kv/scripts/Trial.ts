@@ -6,8 +6,8 @@
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Once } from "../../contract/ClientCommand.js"
-import * as Command from "../../contract/Command.js"
 import type { Ruling } from "../../contract/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { ClientTable } from "../clients/ClientTable.js"
 
 export const DEFAULT_TIME_LIMIT_MILLIS = 60_000

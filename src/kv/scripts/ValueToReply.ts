@@ -7,8 +7,8 @@
  */
 import * as Double from "../../base/bytes/Double.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Reply } from "../../contract/replies/Reply.js"
 import { LuaError } from "../lua/Errors.js"
 import type { Meter } from "../lua/Meter.js"

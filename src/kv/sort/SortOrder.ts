@@ -6,10 +6,10 @@
 import * as Double from "../../base/bytes/Double.js"
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import { VISIT_BYTES } from "../../base/Steps.js"
 import type { StepsTo } from "../../base/Steps.js"
-import { lookUp, ofLimit } from "../commands/DataCommand.js"
+import { VISIT_BYTES } from "../../base/Steps.js"
 import type { Context } from "../commands/DataCommand.js"
+import { lookUp, ofLimit } from "../commands/DataCommand.js"
 import * as Items from "../commands/Items.js"
 import { List } from "../types/list/Lists.js"
 import { integersIn } from "../types/set/Sets.js"
@@ -19,8 +19,8 @@ import { allocate, partOf } from "../values/Leaf.js"
 import { MemberSet, PLACE_BYTES } from "../values/Members.js"
 import { Tree } from "../values/Tree.js"
 import type { Value } from "../values/Value.js"
-import { peek, valueFor } from "./SortRequest.js"
 import type { Find, Request } from "./SortRequest.js"
+import { peek, valueFor } from "./SortRequest.js"
 
 /** Elements in some order, one in each item of a tree that no write changes. */
 export interface Sequence {

@@ -9,8 +9,8 @@
  */
 import * as FixedIntegers from "../../base/bytes/FixedIntegers.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Keys from "../../contract/Key.js"
 import type { Key } from "../../contract/Key.js"
+import * as Keys from "../../contract/Key.js"
 import type { Type } from "../types/Types.js"
 import type { Change, Removal } from "./Events.js"
 

@@ -6,8 +6,8 @@
  */
 import { Digest } from "../../base/bytes/Digest.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import { over, STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import { over, STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
 import * as LeaseSnapshot from "../leases/LeaseSnapshot.js"
 import type { Database } from "./Database.js"
 import type { KeyRecord } from "./KeyRecord.js"

@@ -1,8 +1,8 @@
 /** The keys that the scripts of one log entry have read, for client tracking. Not replicated. */
 import type { Words } from "../../contract/Command.js"
 import * as Key from "../../contract/Key.js"
-import { indexesOf } from "../../contract/KeyPositions.js"
 import type { KeyPositions } from "../../contract/KeyPositions.js"
+import { indexesOf } from "../../contract/KeyPositions.js"
 
 export const LIMIT_BYTES = 1024 * 1024
 

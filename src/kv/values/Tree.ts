@@ -10,12 +10,12 @@
  * result of a method shows them, except that of `onlyLeaf`.
  */
 import * as Slab from "../../base/bytes/Slab.js"
-import { STEP_BYTES } from "../../base/Steps.js"
 import type { Steps, StepsTo } from "../../base/Steps.js"
-import { Branch } from "./Branch.js"
+import { STEP_BYTES } from "../../base/Steps.js"
 import type { Node } from "./Branch.js"
-import { ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, LongLeaf } from "./Leaf.js"
+import { Branch } from "./Branch.js"
 import type { ItemTest } from "./Leaf.js"
+import { ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, LongLeaf } from "./Leaf.js"
 
 /**
  * The sizes at which nodes are split. Tests use small ones, so that a few items make a deep tree.

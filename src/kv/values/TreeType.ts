@@ -5,8 +5,8 @@
  */
 import type { Digest } from "../../base/bytes/Digest.js"
 import * as VarInt from "../../base/bytes/VarInt.js"
-import { over, VISIT_BYTES } from "../../base/Steps.js"
 import type { Steps } from "../../base/Steps.js"
+import { over, VISIT_BYTES } from "../../base/Steps.js"
 import { allocate, copyBytes, ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, partOf } from "./Leaf.js"
 import { Tree } from "./Tree.js"
 import type { BeginPart, Collection, CollectionType, Packed } from "./Value.js"

@@ -4,8 +4,8 @@ import { isAlarm } from "../../node/checks/ComparisonRules.js"
 import type { SlowFollower } from "../../node/checks/SlowFollowers.js"
 import type { Status } from "../../node/Node.js"
 import { logAheadMillis } from "../Alarms.js"
-import { gauge, group, text } from "./Metric.js"
 import type { Row } from "./Metric.js"
+import { gauge, group, text } from "./Metric.js"
 
 interface Source {
   readonly status: Status

@@ -1,9 +1,9 @@
 /** The metrics of the loading caches of a process, by their prefixes. */
-import { metrics } from "../../api/Loading.js"
 import type { Measure, Meter } from "../../api/Loading.js"
+import { metrics } from "../../api/Loading.js"
 import { Histogram } from "../../base/Histogram.js"
-import { bind, counter, group, histogram } from "./Metric.js"
 import type { Table } from "./Metric.js"
+import { bind, counter, group, histogram } from "./Metric.js"
 import * as Prometheus from "./Prometheus.js"
 
 /** Further prefixes are counted together, as `OTHERS`. */

@@ -59,14 +59,15 @@ export type Row<S> = Metric<S> | Group<S>
 
 export type Table<S> = Readonly<Partial<Record<Section, ReadonlyArray<Row<S>>>>>
 
-const ofType = <V extends Value>(type: Metric<never>["type"]) =>
-<S>(
-  field: string,
-  metric: string,
-  help: string,
-  read: (source: S) => V | undefined,
-  format: Metric<S>["format"] = String
-): Metric<S> => ({ type, field, metric, help, read, format })
+const ofType =
+  <V extends Value>(type: Metric<never>["type"]) =>
+  <S>(
+    field: string,
+    metric: string,
+    help: string,
+    read: (source: S) => V | undefined,
+    format: Metric<S>["format"] = String
+  ): Metric<S> => ({ type, field, metric, help, read, format })
 
 export const counter = ofType<number>("counter")
 export const gauge = ofType<number>("gauge")

@@ -2,8 +2,8 @@
  * Gathers the metrics of one node (Metric.ts): its own, and those of the Redis server on top of it,
  * if there is one.
  */
-import { Context, Effect, Layer, Option } from "effect"
 import type { Scope } from "effect"
+import { Context, Effect, Layer, Option } from "effect"
 import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Node } from "../../node/Node.js"

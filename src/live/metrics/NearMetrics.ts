@@ -1,7 +1,7 @@
 /** The metrics of a client's near cache. */
 import type { NearCache } from "../../connect/client/NearCache.js"
-import { bind, counter, gauge } from "./Metric.js"
 import type { Table } from "./Metric.js"
+import { bind, counter, gauge } from "./Metric.js"
 import * as Prometheus from "./Prometheus.js"
 
 const table: Table<NearCache> = {

@@ -3,8 +3,8 @@
  * (https://prometheus.io/docs/instrumenting/exposition_formats/).
  */
 import type { Histogram } from "../../base/Histogram.js"
-import { SECTIONS } from "./Metric.js"
 import type { Bound, Metric, Row, Value } from "./Metric.js"
+import { SECTIONS } from "./Metric.js"
 
 export const PREFIX = "raftcache_"
 

@@ -2,8 +2,8 @@
 import type { Store } from "../../kv/store/Store.js"
 import type { Status } from "../../node/Node.js"
 import type { SyncMode } from "../../raft/Configuration.js"
-import { text } from "./Metric.js"
 import type { Row } from "./Metric.js"
+import { text } from "./Metric.js"
 
 export interface Settings {
   readonly electionTimeoutMillis?: number

@@ -1,6 +1,6 @@
 /** The rules by which digests raise and end an alarm. Every node applies them by itself. */
-import * as Configurations from "../../raft/Configuration.js"
 import type { Configuration } from "../../raft/Configuration.js"
+import * as Configurations from "../../raft/Configuration.js"
 import * as Quorum from "../../raft/election/Quorum.js"
 import type { NodeId } from "../../raft/Event.js"
 import type { Comparison } from "../../wire/CheckupMessage.js"

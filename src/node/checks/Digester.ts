@@ -1,6 +1,6 @@
 /** Computes the digest of a replica in the background, one at a time. */
-import { Cause, Effect, FiberHandle } from "effect"
 import type { Scope } from "effect"
+import { Cause, Effect, FiberHandle } from "effect"
 import * as Background from "../../service/Background.js"
 import type { SnapshotPace } from "../SnapshotPace.js"
 import * as Ticker from "../Ticker.js"

@@ -2,8 +2,8 @@
  * Finds files that have rotted while the node runs, and replaces them by a snapshot of the state in
  * memory. Otherwise the damage would show only at the next start, when that state is gone.
  */
-import { Cause, Effect, Exit, FiberSet } from "effect"
 import type { Scope } from "effect"
+import { Cause, Effect, Exit, FiberSet } from "effect"
 import type { Index } from "../../raft/EntryId.js"
 import type { State } from "../../raft/State.js"
 import type { CheckMode, FileChecks } from "../../service/Storage.js"

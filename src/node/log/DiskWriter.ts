@@ -6,8 +6,8 @@
  * A batch holds what the disk writes in about half a second. A node may be many megabytes ahead of
  * a slow disk. In one batch, they would look like a hang, and hold up a graceful shutdown.
  */
-import { Deferred, Effect, Exit } from "effect"
 import type { Clock, Scope } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import type { Write } from "../../raft/Action.js"
 import { sizeBytes } from "../../raft/Entry.js"
 import { defaultLimits } from "../../raft/Limits.js"

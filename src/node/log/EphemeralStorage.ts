@@ -5,8 +5,8 @@
 import { Effect, Exit, Layer } from "effect"
 import * as Configurations from "../../raft/Configuration.js"
 import * as EntryIds from "../../raft/EntryId.js"
-import { Storage } from "../../service/Storage.js"
 import type { KnownPeers, Snapshots, VotePromise } from "../../service/Storage.js"
+import { Storage } from "../../service/Storage.js"
 import * as DataFolder from "./DataFolder.js"
 
 /**

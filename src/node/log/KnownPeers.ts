@@ -12,8 +12,8 @@
  * rejected and may try again. A known peer is admitted even if the disk is full or hangs.
  */
 import { Effect, Fiber, Schema } from "effect"
-import { Disk } from "../../service/Disk.js"
 import type { DiskError } from "../../service/Disk.js"
+import { Disk } from "../../service/Disk.js"
 import type { Admission, KnownPeers, StorageError } from "../../service/Storage.js"
 import * as Lineage from "../../wire/Lineage.js"
 import * as JoinCommand from "../JoinCommand.js"

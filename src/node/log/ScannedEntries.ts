@@ -3,8 +3,8 @@
  * longer one only the outline is kept, and its entries are read again when they are needed.
  */
 import type { Configuration } from "../../raft/Configuration.js"
-import * as Entries from "../../raft/Entry.js"
 import type { Entry } from "../../raft/Entry.js"
+import * as Entries from "../../raft/Entry.js"
 import type { EntryId, Index } from "../../raft/EntryId.js"
 import * as EntryIds from "../../raft/EntryId.js"
 import * as Outline from "../../raft/Outline.js"

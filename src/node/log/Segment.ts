@@ -4,8 +4,8 @@
  * can be read without the older segments.
  */
 import { Effect } from "effect"
-import { Disk } from "../../service/Disk.js"
 import type { DiskError } from "../../service/Disk.js"
+import { Disk } from "../../service/Disk.js"
 import * as Bytes from "../../wire/Bytes.js"
 import * as LogFrame from "../../wire/LogFrame.js"
 import * as LogRecord from "../../wire/LogRecord.js"

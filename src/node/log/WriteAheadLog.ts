@@ -7,17 +7,17 @@
  * This code accesses the disk only through the interface `Disk` (service/Disk.ts). It therefore
  * also runs, including recovery, on the simulated disk, which tears, loses and corrupts writes.
  */
-import { Effect, Layer } from "effect"
 import type { Scope } from "effect"
+import { Effect, Layer } from "effect"
 import * as EntryIds from "../../raft/EntryId.js"
 import { Disk } from "../../service/Disk.js"
-import { Storage } from "../../service/Storage.js"
 import type { StorageError } from "../../service/Storage.js"
+import { Storage } from "../../service/Storage.js"
 import * as DataFolder from "./DataFolder.js"
 import * as FileChecks from "./FileChecks.js"
 import * as KnownPeers from "./KnownPeers.js"
-import { LogWriter } from "./LogWriter.js"
 import type { Tail } from "./LogWriter.js"
+import { LogWriter } from "./LogWriter.js"
 import * as Recovery from "./Recovery.js"
 import * as Segment from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"

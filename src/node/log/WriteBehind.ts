@@ -2,8 +2,8 @@
  * Writes a large file from two buffers: one is filled while the other is written. On a busy node
  * each wait for the disk takes a whole turn of the event loop, so each has to move megabytes.
  */
-import { Duration, Effect, Fiber } from "effect"
 import type { Scope } from "effect"
+import { Duration, Effect, Fiber } from "effect"
 import type { Disk, DiskError } from "../../service/Disk.js"
 import { UnsyncedLimit } from "./UnsyncedLimit.js"
 

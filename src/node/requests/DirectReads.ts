@@ -2,8 +2,8 @@
  * Decides whether a caller may read the state machine at once, in its own turn of the event loop,
  * without the inbox and without a turn of the node (`Node.readNow`).
  */
-import { ReadSlices } from "../../base/ReadSlices.js"
 import type { AfterIo } from "../../base/ReadSlices.js"
+import { ReadSlices } from "../../base/ReadSlices.js"
 import type { Index } from "../../raft/EntryId.js"
 import * as ReadLease from "../../raft/reads/ReadLease.js"
 import type { State } from "../../raft/State.js"

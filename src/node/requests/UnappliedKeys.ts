@@ -3,10 +3,10 @@
  * every other key has its newest value in the state machine (raft/reads/ReadLease.ts). Entries are
  * examined only when a read asks, and each only once.
  */
-import * as EntryIds from "../../raft/EntryId.js"
 import type { EntryId, Index } from "../../raft/EntryId.js"
-import * as Logs from "../../raft/Log.js"
+import * as EntryIds from "../../raft/EntryId.js"
 import type { Log } from "../../raft/Log.js"
+import * as Logs from "../../raft/Log.js"
 import type { Footprint, StateMachine } from "../../service/StateMachine.js"
 import * as Proposal from "../../wire/Proposal.js"
 import type { Bounds } from "../Bounds.js"

@@ -3,8 +3,8 @@
  * exactly once: with `NotLeader` or `Overloaded` if it is refused here, with `Committed` when its
  * entry is applied, or with `Unknown` if leadership is lost before that (StepDown.ts).
  */
-import * as Entries from "../Entry.js"
 import type { Entry } from "../Entry.js"
+import * as Entries from "../Entry.js"
 import type { Propose, Ref } from "../Event.js"
 import type { Proposals } from "../State.js"
 import type { Step } from "../Step.js"

@@ -7,8 +7,8 @@
  * A leader postpones its snapshot while a follower that was far behind catches up. If it takes one
  * all the same, it may keep what that follower needs (Retention.ts).
  */
-import * as EntryId from "../EntryId.js"
 import type { EntryId as Id, Index } from "../EntryId.js"
+import * as EntryId from "../EntryId.js"
 import type { SnapshotNotTaken, SnapshotTaken, WantSnapshot } from "../Event.js"
 import * as Log from "../Log.js"
 import * as LogTail from "../LogTail.js"

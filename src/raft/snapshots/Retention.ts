@@ -4,8 +4,8 @@
  * would make them begin again. `Limits.retentionFactor` bounds the disk that this takes.
  */
 import type { Index } from "../EntryId.js"
-import { LOG_SHARE } from "../Limits.js"
 import type { Limits } from "../Limits.js"
+import { LOG_SHARE } from "../Limits.js"
 import * as Log from "../Log.js"
 import type { Progress } from "../replication/Progress.js"
 import type { State } from "../State.js"

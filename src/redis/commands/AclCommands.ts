@@ -7,8 +7,8 @@ import type { Writer } from "../../wire/RespReply.js"
 import * as Denials from "../acl/Denials.js"
 import * as Login from "../acl/Login.js"
 import * as Users from "../state/Users.js"
-import { container, entriesOf, quotable, subcommandSyntaxError, textOf } from "./Command.js"
 import type { RedisCommand, Run, Task } from "./Command.js"
+import { container, entriesOf, quotable, subcommandSyntaxError, textOf } from "./Command.js"
 import { CATEGORIES, categoriesOf } from "./CommandInfo.js"
 
 /** The commands of the server (Commands.ts), which include those of this file. */

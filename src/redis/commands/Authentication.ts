@@ -9,6 +9,7 @@ import type { Writer } from "../../wire/RespReply.js"
 import * as Login from "../acl/Login.js"
 import { REDIS_VERSION } from "../metrics/ServerMetrics.js"
 import { DEFAULT_USER, mayLogIn } from "../state/Users.js"
+import type { Client, RedisCommand, Server, Task, Words } from "./Command.js"
 import {
   concealing,
   entriesOf,
@@ -18,7 +19,6 @@ import {
   SYNTAX_ERROR,
   textOf
 } from "./Command.js"
-import type { Client, RedisCommand, Server, Task, Words } from "./Command.js"
 
 const WRONG_PASSWORD = "WRONGPASS invalid username-password pair or user is disabled."
 const NO_PASSWORD = "ERR AUTH <password> called without any password configured for the default " +

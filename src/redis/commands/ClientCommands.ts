@@ -8,6 +8,7 @@ import type { Writer } from "../../wire/RespReply.js"
 import { shownName } from "../state/ConnectedClient.js"
 import * as Subscriptions from "../state/Subscriptions.js"
 import { INVALID_NAME } from "./Authentication.js"
+import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
 import {
   container,
   entriesOf,
@@ -20,7 +21,6 @@ import {
   SYNTAX_ERROR,
   textOf
 } from "./Command.js"
-import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
 import * as TrackingCommands from "./TrackingCommands.js"
 
 /** Maximum number of characters of an invalid argument that an error quotes, as in Redis. */

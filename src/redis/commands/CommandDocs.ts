@@ -1,8 +1,8 @@
 /**
  * Writes the description of a command for `COMMAND DOCS`, which people and tools read.
  */
-import * as Syntax from "../../kv/commands/Syntax.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
+import * as Syntax from "../../kv/commands/Syntax.js"
 import type { Writer } from "../../wire/RespReply.js"
 import type { RedisCommand } from "./Command.js"
 import { keySpecificationsOf } from "./CommandInfo.js"

@@ -8,8 +8,8 @@ import type { Writer } from "../../wire/RespReply.js"
 import * as ServerSettings from "../state/ServerSettings.js"
 import * as Settings from "../state/Settings.js"
 import * as Totals from "../state/Totals.js"
-import { concealing, container, entriesOf, textOf } from "./Command.js"
 import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
+import { concealing, container, entriesOf, textOf } from "./Command.js"
 
 function* get(words: Words, out: Writer, client: Client, server: Server): Steps {
   const found = yield* Settings.matching(ServerSettings.make(server, client), words.slice(2))

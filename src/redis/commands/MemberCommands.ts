@@ -11,8 +11,8 @@ import type { Change } from "../../node/requests/Memberships.js"
 import type { NewMember } from "../../raft/Event.js"
 import * as Members from "../../service/Members.js"
 import type { Writer } from "../../wire/RespReply.js"
-import { concealing, entriesOf, matches, NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from "./Command.js"
 import type { RedisCommand, Run, Server, Words, WriteReply } from "./Command.js"
+import { concealing, entriesOf, matches, NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from "./Command.js"
 
 const members: Run = (_words, out, _client, server) => {
   const status = server.status()

@@ -2,8 +2,8 @@
  * `MEMORY`: the size of the keys, by the estimate that eviction uses (kv/values/Size.ts), and the
  * memory of the process.
  */
-import { container, entriesOf } from "./Command.js"
 import type { RedisCommand, Run, Server } from "./Command.js"
+import { container, entriesOf } from "./Command.js"
 import { subcommandsOf } from "./DataCommands.js"
 
 const describe = ({ store }: Server): string => {

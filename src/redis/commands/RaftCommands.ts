@@ -11,8 +11,8 @@ import type { Writer } from "../../wire/RespReply.js"
 import * as ClientLink from "../server/ClientLink.js"
 import { IDLE_LIMIT_MILLIS } from "../state/Downloads.js"
 import * as CheckCommands from "./CheckCommands.js"
-import { container, entriesOf, matches, quotable, textOf, wrongArity } from "./Command.js"
 import type { RedisCommand, Run, Task } from "./Command.js"
+import { container, entriesOf, matches, quotable, textOf, wrongArity } from "./Command.js"
 import * as MemberCommands from "./MemberCommands.js"
 
 /** Maximum number of characters of a node's name that an error quotes. */

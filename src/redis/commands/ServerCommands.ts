@@ -6,8 +6,8 @@ import * as InfoText from "../../live/metrics/InfoText.js"
 import * as Metric from "../../live/metrics/Metric.js"
 import * as ServerMetrics from "../metrics/ServerMetrics.js"
 import * as MemberRoles from "../state/MemberRoles.js"
-import { entriesOf } from "./Command.js"
 import type { RedisCommand, Run } from "./Command.js"
+import { entriesOf } from "./Command.js"
 
 const textOf = (word: Uint8Array): string => Latin1.decode(word, 0, word.length).toLowerCase()
 

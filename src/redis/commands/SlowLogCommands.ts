@@ -5,8 +5,8 @@ import * as Integer from "../../base/bytes/Integer.js"
 import * as Steps from "../../base/Steps.js"
 import type { Writer } from "../../wire/RespReply.js"
 import type { Entry } from "../state/SlowLog.js"
-import { container, entriesOf, subcommandSyntaxError } from "./Command.js"
 import type { RedisCommand, Run } from "./Command.js"
+import { container, entriesOf, subcommandSyntaxError } from "./Command.js"
 
 /** Number of entries that SLOWLOG GET returns by default, as in Redis. */
 const SHOWN_ENTRIES = 10

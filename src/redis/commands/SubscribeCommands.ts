@@ -13,8 +13,8 @@ import * as Steps from "../../base/Steps.js"
 import type { Parser } from "../../wire/Resp.js"
 import type { Writer } from "../../wire/RespReply.js"
 import * as Subscriptions from "../state/Subscriptions.js"
-import { container, entriesOf, subcommandSyntaxError, textOf } from "./Command.js"
 import type { Client, RedisCommand, Run, Runnable } from "./Command.js"
+import { container, entriesOf, subcommandSyntaxError, textOf } from "./Command.js"
 
 const confirm = (out: Writer, verb: string, name: string | undefined, count: number): void => {
   out.push(3)

@@ -6,8 +6,8 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import type { SyncedCopies } from "../../node/SyncedCopies.js"
 import type { Writer } from "../../wire/RespReply.js"
-import { container, entriesOf, NOT_AN_INTEGER } from "./Command.js"
 import type { RedisCommand, Run, Task, Words } from "./Command.js"
+import { container, entriesOf, NOT_AN_INTEGER } from "./Command.js"
 
 const EVERY_NODE = ["request_policy:all_nodes"] as const
 const EVERY_SHARD = ["request_policy:all_shards"] as const

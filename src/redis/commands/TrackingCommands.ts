@@ -6,8 +6,8 @@
 import * as Integer from "../../base/bytes/Integer.js"
 import * as Key from "../../contract/Key.js"
 import type { Mode } from "../state/ClientCaching.js"
-import { entriesOf, matches, NOT_AN_INTEGER, quotable, SYNTAX_ERROR } from "./Command.js"
 import type { Client, Local, Run, Server, Words } from "./Command.js"
+import { entriesOf, matches, NOT_AN_INTEGER, quotable, SYNTAX_ERROR } from "./Command.js"
 
 const SECOND_REDIRECT = "ERR A client can only redirect to a single other client"
 const NO_SUCH_REDIRECT = "ERR The client ID you want redirect to does not exist"

@@ -3,8 +3,8 @@
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
 import { trackersOf } from "../../connect/server/Invalidations.js"
-import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Metric.js"
 import type { Row, Table } from "../../live/metrics/Metric.js"
+import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Metric.js"
 import type { Client, Server } from "../commands/Command.js"
 import { seesCluster } from "../state/ConnectedClient.js"
 import * as MemberRoles from "../state/MemberRoles.js"

@@ -11,8 +11,8 @@ import type { Socket } from "../../service/Socket.js"
 import * as RespReply from "../../wire/RespReply.js"
 import type { WriteReply } from "../commands/Command.js"
 import { PushQueue } from "./PushQueue.js"
-import { OUTPUT_LIMIT_BYTES, PUSHED_LIMIT_BYTES } from "./ServerContext.js"
 import type { Shared } from "./ServerContext.js"
+import { OUTPUT_LIMIT_BYTES, PUSHED_LIMIT_BYTES } from "./ServerContext.js"
 
 /** About what V8 takes for a push message in the queue, and for a write that waits in a socket. */
 const PUSH_BYTES = 100

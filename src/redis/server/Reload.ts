@@ -1,6 +1,6 @@
 /** Reads the users file and the certificates again on request, as the command does at SIGHUP. */
-import { Context, Effect, Option } from "effect"
 import type { Scope } from "effect"
+import { Context, Effect, Option } from "effect"
 import * as Login from "../acl/Login.js"
 import type { Server } from "../commands/Command.js"
 import type { ClientTls } from "../tls/ClientTls.js"

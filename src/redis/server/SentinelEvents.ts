@@ -8,8 +8,8 @@ import { REQUEST_TIMEOUT_MILLIS } from "../../service/RequestRules.js"
 import type { Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import * as Leaderless from "./Leaderless.js"
-import { CHECK_MILLIS } from "./ServerContext.js"
 import type { Shared } from "./ServerContext.js"
+import { CHECK_MILLIS } from "./ServerContext.js"
 
 const isSame = (one: Endpoint, other: Endpoint): boolean =>
   one.host === other.host && one.port === other.port

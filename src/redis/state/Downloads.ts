@@ -38,24 +38,25 @@ export const DISK_WAIT_MILLIS = 5_000
  * A node whose disk hangs still serves the read with which a backup begins, but writes no snapshot.
  * It refuses the backup, so that the client asks another member.
  */
-export const unlessDiskHangs = (
-  take: TakeBackup,
-  node: Pick<Node["Type"], "state">,
-  timers: Timers
-): TakeBackup =>
-(answer) => {
-  const { commit } = node.state()
-  let isRefused = false
-  const cancel = timers.after(DISK_WAIT_MILLIS, () => {
-    isRefused = node.state().stable < commit
-    if (isRefused) answer({ _tag: "Refused", reason: "Behind" })
-  })
-  take((outcome) => {
-    cancel()
-    if (!isRefused) answer(outcome)
-    else if (outcome._tag === "Backup") outcome.release()
-  })
-}
+export const unlessDiskHangs =
+  (
+    take: TakeBackup,
+    node: Pick<Node["Type"], "state">,
+    timers: Timers
+  ): TakeBackup =>
+  (answer) => {
+    const { commit } = node.state()
+    let isRefused = false
+    const cancel = timers.after(DISK_WAIT_MILLIS, () => {
+      isRefused = node.state().stable < commit
+      if (isRefused) answer({ _tag: "Refused", reason: "Behind" })
+    })
+    take((outcome) => {
+      cancel()
+      if (!isRefused) answer(outcome)
+      else if (outcome._tag === "Backup") outcome.release()
+    })
+  }
 
 export class Downloads {
   readonly #byClient = new Map<Client["id"], Download>()

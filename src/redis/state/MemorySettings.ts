@@ -4,8 +4,8 @@
  */
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import type { Store } from "../../kv/store/Store.js"
-import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
+import * as Settings from "./Settings.js"
 
 const SAMPLES_MAX = 2 ** 31 - 1
 

@@ -4,8 +4,8 @@
  */
 import type { Words } from "../../contract/Command.js"
 import type { Client } from "./ConnectedClient.js"
-import { shorten } from "./SlowLog.js"
 import type { Shown } from "./SlowLog.js"
+import { shorten } from "./SlowLog.js"
 
 /** A line has at most this many arguments, and this many bytes of each. */
 export const LIMITS = { words: 256, wordBytes: 4_096 }

@@ -3,14 +3,14 @@
  * Others are fixed by the options of the node or by the design of this server, and are listed
  * because tools read them. Redis settings that do not apply to this server are omitted.
  */
-import { DATABASES } from "../../contract/Command.js"
 import * as Command from "../../contract/Command.js"
+import { DATABASES } from "../../contract/Command.js"
 import type { Client, Server } from "../commands/Command.js"
 import { KEEP_ALIVE_MILLIS, PUSHED_LIMIT_BYTES } from "../server/ServerContext.js"
 import { seesCluster } from "./ConnectedClient.js"
 import * as MemorySettings from "./MemorySettings.js"
-import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
+import * as Settings from "./Settings.js"
 
 const { fixed } = Settings
 

@@ -6,13 +6,13 @@
  * subtraction.
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../../contract/Command.js"
 import type { Words } from "../../contract/Command.js"
+import * as Command from "../../contract/Command.js"
 import type { Description } from "../../kv/commands/Description.js"
-import { shownName } from "./ConnectedClient.js"
 import type { Client } from "./ConnectedClient.js"
-import * as Settings from "./Settings.js"
+import { shownName } from "./ConnectedClient.js"
 import type { Setting } from "./Settings.js"
+import * as Settings from "./Settings.js"
 
 /** Default limits, the same as in Redis. */
 export const SLOWER_THAN_MICROS = 10_000

@@ -19,11 +19,11 @@ import type { Observer } from "../../kv/store/Events.js"
 import type { Store } from "../../kv/store/Store.js"
 import type { EventLoop } from "../../service/EventLoop.js"
 import { Broadcasts } from "./Broadcasts.js"
-import { ClientCaching, single, unknown } from "./ClientCaching.js"
 import type { Mode } from "./ClientCaching.js"
+import { ClientCaching, single, unknown } from "./ClientCaching.js"
 import type { Client } from "./ConnectedClient.js"
-import * as Settings from "./Settings.js"
 import type { Setting } from "./Settings.js"
+import * as Settings from "./Settings.js"
 
 /**
  * Maximum number of keys that are removed at once from the table of tracked keys. Notifying the

@@ -11,6 +11,7 @@ import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import type { Draw } from "../Application.js"
 import { EPOCH_MILLIS } from "../engine/SimClock.js"
+import type { Word } from "./CacheDraws.js"
 import {
   anyKey,
   counterKey,
@@ -22,7 +23,6 @@ import {
   valueOf,
   weighted
 } from "./CacheDraws.js"
-import type { Word } from "./CacheDraws.js"
 
 /** An invalid number, which no command accepts. */
 export const NOT_A_NUMBER = "1x"

@@ -1,9 +1,9 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the bitmap commands. */
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { heldBytes, lengthAt } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
-import { look, remove, wrongType } from "./ModelState.js"
+import { heldBytes, lengthAt } from "./ModelCosts.js"
 import type { Command, Commands } from "./ModelState.js"
+import { look, remove, wrongType } from "./ModelState.js"
 import { changing, keep, partOf, showing, write } from "./StringModel.js"
 
 const BYTE_BITS = 8

@@ -22,8 +22,8 @@ import * as HashModel from "./HashModel.js"
 import * as InvalidRequests from "./InvalidRequests.js"
 import * as KeyModel from "./KeyModel.js"
 import * as LeaseModel from "./LeaseModel.js"
-import { commandAt, find, parse, text, usedBytes } from "./ModelState.js"
 import type { Commands, State } from "./ModelState.js"
+import { commandAt, find, parse, text, usedBytes } from "./ModelState.js"
 import * as StringModel from "./StringModel.js"
 
 export const make = (): Model => {

@@ -8,6 +8,7 @@
  */
 import * as Command from "../../contract/Command.js"
 import type { Draw, Request } from "../Application.js"
+import type { Make } from "./CacheDraws.js"
 import {
   anyKey,
   coldKey,
@@ -23,7 +24,6 @@ import {
   weighted,
   write
 } from "./CacheDraws.js"
-import type { Make } from "./CacheDraws.js"
 import * as DescribedRequests from "./DescribedRequests.js"
 import { text } from "./ModelState.js"
 

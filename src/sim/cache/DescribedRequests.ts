@@ -9,13 +9,13 @@
  */
 import * as Levels from "../../contract/Levels.js"
 import type { DataCommand } from "../../kv/commands/DataCommand.js"
-import * as Syntax from "../../kv/commands/Syntax.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
+import * as Syntax from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import type { Draw } from "../Application.js"
 import { keysFor, NOT_A_NUMBER, wordFor } from "./ArgumentDraws.js"
-import { oneOf, query, write } from "./CacheDraws.js"
 import type { Make, Word } from "./CacheDraws.js"
+import { oneOf, query, write } from "./CacheDraws.js"
 
 /**
  * Commands that clients do not use, because the model cannot predict their replies: these depend on

@@ -3,11 +3,11 @@
  * HEXPIRE and related commands.
  */
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { changing, duesOf, keep, showing } from "./HashModel.js"
 import type { Fields } from "./HashModel.js"
+import { changing, duesOf, keep, showing } from "./HashModel.js"
 import { isForbidden, momentOf } from "./KeyModel.js"
-import { remove } from "./ModelState.js"
 import type { Call, Commands, Entry, State } from "./ModelState.js"
+import { remove } from "./ModelState.js"
 
 const SECOND_MILLIS = 1_000
 

@@ -1,8 +1,9 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the hash commands. */
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as KeyPattern from "./KeyPattern.js"
-import { fieldsAt, scannedBytes, VISIT_BYTES } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
+import { fieldsAt, scannedBytes, VISIT_BYTES } from "./ModelCosts.js"
+import type { Call, Command, Commands } from "./ModelState.js"
 import {
   bulk,
   bulks,
@@ -18,7 +19,6 @@ import {
   truth,
   wrongType
 } from "./ModelState.js"
-import type { Call, Command, Commands } from "./ModelState.js"
 
 /** From this feature level on, HSCAN returns a hash with such short words at once. */
 const ONE_PAGE_SINCE = 7

@@ -12,8 +12,8 @@ import * as Layout from "../../kv/memory/Layout.js"
 import { Store } from "../../kv/store/Store.js"
 import { NOT_A_NUMBER } from "./ArgumentDraws.js"
 import * as EntryModel from "./EntryModel.js"
-import { descriptions, parse } from "./ModelState.js"
 import type { State } from "./ModelState.js"
+import { descriptions, parse } from "./ModelState.js"
 
 export const isInvalid = (request: ReadonlyArray<string>): boolean => request.includes(NOT_A_NUMBER)
 

@@ -6,8 +6,9 @@ import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import * as Size from "../../kv/values/Size.js"
 import * as KeyPattern from "./KeyPattern.js"
 import * as LeaseModel from "./LeaseModel.js"
-import { free, scannedBytes } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
+import { free, scannedBytes } from "./ModelCosts.js"
+import type { Call, Command, Commands, Entry, State, Value } from "./ModelState.js"
 import {
   bulk,
   bulks,
@@ -20,7 +21,6 @@ import {
   sizeOf,
   truth
 } from "./ModelState.js"
-import type { Call, Command, Commands, Entry, State, Value } from "./ModelState.js"
 
 const typeOf = (value: Value): string => typeof value === "string" ? "string" : "hash"
 

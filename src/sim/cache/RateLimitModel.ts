@@ -3,8 +3,8 @@
  * back; the model adds them one by one. Clients use multiples of 0.25, so all sums are exact.
  */
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { bulks, find, put, remove, wrongType } from "./ModelState.js"
 import type { Call, Entry } from "./ModelState.js"
+import { bulks, find, put, remove, wrongType } from "./ModelState.js"
 
 interface Limit {
   readonly limit: number

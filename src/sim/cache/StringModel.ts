@@ -1,7 +1,8 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the string commands. */
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { free, heldBytes, lengthAt } from "./ModelCosts.js"
 import type { Costs } from "./ModelCosts.js"
+import { free, heldBytes, lengthAt } from "./ModelCosts.js"
+import type { Call, Command, Commands, Entry } from "./ModelState.js"
 import {
   bulk,
   bulks,
@@ -19,7 +20,6 @@ import {
   truth,
   wrongType
 } from "./ModelState.js"
-import type { Call, Command, Commands, Entry } from "./ModelState.js"
 import { rateLimit } from "./RateLimitModel.js"
 
 /**

@@ -4,8 +4,8 @@
  * competes for a lease. When the faults have ended, one more write must succeed, and its change
  * must arrive.
  */
-import { Deferred, Effect, Either } from "effect"
 import type { Scope } from "effect"
+import { Deferred, Effect, Either } from "effect"
 import type {
   Access,
   Answer,

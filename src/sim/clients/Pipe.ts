@@ -3,8 +3,8 @@
  * while the way is cut arrives when it is open again, perhaps long after its sender has given up.
  */
 import type { SimScheduler } from "../engine/SimScheduler.js"
-import { NO_NODE } from "../engine/Timeline.js"
 import type { Timeline } from "../engine/Timeline.js"
+import { NO_NODE } from "../engine/Timeline.js"
 
 /** How long TCP waits before it sends a lost segment again. */
 export const RETRANSMIT_MICROS = 200_000

@@ -1,6 +1,6 @@
 /** Lets a process take time for its entries (`Scenario.applyMicros`), until the faults end. */
-import { WORK_BYTES_PER_MICRO } from "../../node/ApplySteps.js"
 import type { ReportApplied } from "../../node/ApplySteps.js"
+import { WORK_BYTES_PER_MICRO } from "../../node/ApplySteps.js"
 import type { SimScheduler } from "../engine/SimScheduler.js"
 import type { World } from "../engine/World.js"
 

@@ -3,8 +3,8 @@
  * based on a `MemoryDisk`, which distinguishes written from synced data; this class decides when
  * and how operations fail. The production write-ahead log runs on this disk.
  */
-import { Effect } from "effect"
 import type { Layer } from "effect"
+import { Effect } from "effect"
 import * as Segment from "../../node/log/Segment.js"
 import type { Disk } from "../../service/Disk.js"
 import { DiskError } from "../../service/Disk.js"

@@ -7,8 +7,8 @@
 import type { Scenario } from "../faults/Scenario.js"
 import type { Report } from "../report/Report.js"
 import * as Simulation from "../Simulation.js"
-import { CHECKPOINT_EVENTS } from "./Recorder.js"
 import type { Range } from "./Recorder.js"
+import { CHECKPOINT_EVENTS } from "./Recorder.js"
 import type { TraceEvent } from "./Trace.js"
 
 /** Runs the scenario once, and records the events of the range. */

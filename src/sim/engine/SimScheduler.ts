@@ -4,8 +4,8 @@
  * the next one. The tasks of a paused process are withheld. The tasks of a crashed process are
  * dropped, so that none of its code runs again, finalizers included.
  */
-import { FiberId } from "effect"
 import type { Fiber, Scheduler } from "effect"
+import { FiberId } from "effect"
 import type { Chooser } from "./Chooser.js"
 
 type AnyFiber = Fiber.RuntimeFiber<unknown, unknown>

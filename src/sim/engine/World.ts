@@ -5,11 +5,11 @@
 import type { Scenario } from "../faults/Scenario.js"
 import type { Known } from "../oracles/ReadOracle.js"
 import type { Violation } from "../report/Report.js"
-import { Chooser } from "./Chooser.js"
 import type { Strategy } from "./Chooser.js"
+import { Chooser } from "./Chooser.js"
 import { Marks } from "./Marks.js"
-import { Recorder } from "./Recorder.js"
 import type { EventDetails, Range } from "./Recorder.js"
+import { Recorder } from "./Recorder.js"
 import { ReadyTasks } from "./SimScheduler.js"
 import { Timeline } from "./Timeline.js"
 

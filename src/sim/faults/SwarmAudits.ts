@@ -3,8 +3,8 @@
  * has its own random generator, so that it does not change the other random choices for a seed.
  */
 import type { Dice } from "../engine/Dice.js"
-import { DRILLS } from "./Scenario.js"
 import type { Fault, Scenario } from "./Scenario.js"
+import { DRILLS } from "./Scenario.js"
 
 const DRILLS_PER_MILLE = 300
 

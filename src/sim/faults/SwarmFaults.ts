@@ -3,8 +3,8 @@
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind } from "./Scenario.js"
-import { between, range, single, target } from "./SwarmFamily.js"
 import type { Family } from "./SwarmFamily.js"
+import { between, range, single, target } from "./SwarmFamily.js"
 import { resets } from "./SwarmSequences.js"
 
 /** Splits the cluster into two sides that cannot reach each other. */

@@ -5,8 +5,8 @@
  * slightly too long causes errors only at that time, and other runs hardly ever reach such a state.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
-import { requestOf } from "../Application.js"
 import type { Application, Request } from "../Application.js"
+import { requestOf } from "../Application.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, Link, Operation, Scenario } from "./Scenario.js"
 

@@ -3,8 +3,8 @@
  * turn features off, as a node without a disk or a program on the core alone does.
  */
 import * as MemoryShares from "../../base/MemoryShares.js"
-import { defaultLimits, nodeLimits } from "../../raft/Limits.js"
 import type { Limits } from "../../raft/Limits.js"
+import { defaultLimits, nodeLimits } from "../../raft/Limits.js"
 import * as Dice from "../engine/Dice.js"
 import type { Scenario } from "./Scenario.js"
 

@@ -2,8 +2,8 @@
  * Makes the clients of a run read in the mode `local`, and ask their node for direct reads as an
  * embedding program does. The faults of the run stay as they are.
  */
-import { requestOf } from "../Application.js"
 import type { Application } from "../Application.js"
+import { requestOf } from "../Application.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Operation, Scenario } from "./Scenario.js"
 import { range } from "./SwarmFamily.js"

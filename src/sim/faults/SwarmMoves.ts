@@ -4,8 +4,8 @@
  * random generator, so that it does not change the other random choices for a seed.
  */
 import type { Dice } from "../engine/Dice.js"
-import { nodeId } from "./Scenario.js"
 import type { Scenario } from "./Scenario.js"
+import { nodeId } from "./Scenario.js"
 
 const RUNS_PER_MILLE = 100
 

@@ -4,8 +4,8 @@
  * guards. SwarmLocalReads.ts adds the reads.
  */
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
-import { requestOf } from "../Application.js"
 import type { Application, Request } from "../Application.js"
+import { requestOf } from "../Application.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, Link, Operation, Scenario } from "./Scenario.js"
 import { range } from "./SwarmFamily.js"

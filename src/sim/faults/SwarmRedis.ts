@@ -52,10 +52,15 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
       forMicros,
       trouble: { _tag: "Stop", node }
     }
-    return dice.oneOf([[outage], [outage], [stop], [{
-      ...outage,
-      forMicros: forMicros + STOP_MICROS
-    }, stop]])
+    return dice.oneOf([
+      [outage],
+      [outage],
+      [stop],
+      [{
+        ...outage,
+        forMicros: forMicros + STOP_MICROS
+      }, stop]
+    ])
   }
   const added = range(dice.between(0, EVENTS_LIMIT)).flatMap(draw)
   const redisClients = dice.between(3, 5)

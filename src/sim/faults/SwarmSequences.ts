@@ -4,8 +4,8 @@
  */
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, Link, Operation, Target } from "./Scenario.js"
-import { between, range } from "./SwarmFamily.js"
 import type { Family } from "./SwarmFamily.js"
+import { between, range } from "./SwarmFamily.js"
 
 /** Breaks connections although no process has died, in some runs repeatedly. */
 export const resets: Family = ({ atMicros, dice, forMicros, nodes }) => {

@@ -5,12 +5,12 @@
  * states, operators transfer leadership to the node that the next fault affects, clients send many
  * requests to that node, and some disk operations and messages take about an election timeout.
  */
-import { requestOf } from "../Application.js"
 import type { Application, Request } from "../Application.js"
+import { requestOf } from "../Application.js"
 import type { Dice } from "../engine/Dice.js"
 import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.js"
-import * as SwarmSequences from "./SwarmSequences.js"
 import type { FaultSequence } from "./SwarmSequences.js"
+import * as SwarmSequences from "./SwarmSequences.js"
 
 /** When the first fault begins, in election timeouts. There is usually a leader by then. */
 const FIRST_TIMEOUTS = 3
@@ -56,10 +56,11 @@ const drawLimits = (dice: Dice): Partial<Scenario["limits"]> => ({
   applyBytes: dice.weighted([[1, 1], [dice.between(50, 400), 1], [1 << 20, 2]]),
   uncommittedBytes: dice.weighted([[dice.between(500, 4_000), 1], [1 << 26, 4]]),
   // Either so small that nearly every outage spans a snapshot, or so large that none is taken.
-  snapshotEntries: dice.weighted([[dice.between(3, 10), 3], [dice.between(10, 40), 3], [
-    10_000,
-    3
-  ]]),
+  snapshotEntries: dice.weighted([
+    [dice.between(3, 10), 3],
+    [dice.between(10, 40), 3],
+    [10_000, 3]
+  ]),
   snapshotBytes: 1 << 27,
   trailingEntries: dice.weighted([[0, 2], [dice.between(1, 5), 3], [dice.between(5, 20), 1]]),
   trailingBytes: 1 << 25,

@@ -3,8 +3,8 @@
  * which they were added. With several fibers that order would be lost, because `Clock` may wake
  * sleepers of the same time in any order.
  */
-import { Clock, Effect } from "effect"
 import type { Scope } from "effect"
+import { Clock, Effect } from "effect"
 
 export interface DeliveryQueue {
   readonly nowMillis: () => number

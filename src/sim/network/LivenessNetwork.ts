@@ -8,8 +8,8 @@ import { Struct } from "effect"
 import type { World } from "../engine/World.js"
 import type { Scenario } from "../faults/Scenario.js"
 import { longestElectionTimeoutMillis } from "../faults/Scenario.js"
-import { OVERDUE_MICROS } from "./SimNetwork.js"
 import type { SimNetwork } from "./SimNetwork.js"
+import { OVERDUE_MICROS } from "./SimNetwork.js"
 
 const DELAY = { leastMicros: 1_000, meanMicros: 0 }
 

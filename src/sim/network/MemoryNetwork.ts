@@ -8,11 +8,11 @@
  * Without a delay, two nodes can exchange payloads endlessly before any real timer fires. A test
  * that runs in real time and needs timers should set a delay of at least a millisecond.
  */
-import { Effect, Layer, Utils } from "effect"
 import type { Scope } from "effect"
+import { Effect, Layer, Utils } from "effect"
 import * as Pieces from "../../base/bytes/Pieces.js"
-import { Network } from "../../service/Network.js"
 import type { Receiver } from "../../service/Network.js"
+import { Network } from "../../service/Network.js"
 import { FRAME_LIMIT_BYTES } from "../../wire/Frame.js"
 import * as DeliveryQueue from "./DeliveryQueue.js"
 import * as ReachablePeers from "./ReachablePeers.js"

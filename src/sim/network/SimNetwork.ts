@@ -8,11 +8,11 @@
  * returns with another data folder, or with an old copy of its own, has lost data. Its peers refuse
  * its messages.
  */
-import { Effect, FiberSet, Layer } from "effect"
 import type { Scope } from "effect"
+import { Effect, FiberSet, Layer } from "effect"
 import * as Pieces from "../../base/bytes/Pieces.js"
-import { Network } from "../../service/Network.js"
 import type { Introduction, Receiver } from "../../service/Network.js"
+import { Network } from "../../service/Network.js"
 import { Storage } from "../../service/Storage.js"
 import * as Frame from "../../wire/Frame.js"
 import * as PeerMessage from "../../wire/PeerMessage.js"

@@ -9,8 +9,8 @@
  */
 import type { Key } from "../../contract/Key.js"
 import { LOST } from "../../kv/store/ChangeHistory.js"
-import { ChangeReader, placeOf } from "../../kv/store/ChangeReader.js"
 import type { Change, Position } from "../../kv/store/ChangeReader.js"
+import { ChangeReader, placeOf } from "../../kv/store/ChangeReader.js"
 import type { Store } from "../../kv/store/Store.js"
 import { isString } from "../../kv/types/Types.js"
 import type { Application } from "../Application.js"

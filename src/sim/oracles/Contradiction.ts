@@ -6,8 +6,8 @@
  * remaining operations contradict each other in either case.
  */
 import * as Ddmin from "../report/Ddmin.js"
-import * as Search from "./LinearizabilitySearch.js"
 import type { Operation, Specification } from "./LinearizabilitySearch.js"
+import * as Search from "./LinearizabilitySearch.js"
 
 /**
  * Maximum number of states that one linearizability search may remember. Each search checks that

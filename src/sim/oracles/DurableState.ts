@@ -4,8 +4,8 @@
  * recovers from its disk must match the record.
  */
 import type { HardState, Write } from "../../raft/Action.js"
-import * as Entries from "../../raft/Entry.js"
 import type { Entry } from "../../raft/Entry.js"
+import * as Entries from "../../raft/Entry.js"
 import type { EntryId, Term } from "../../raft/EntryId.js"
 import * as EntryIds from "../../raft/EntryId.js"
 import type { Recovered } from "../../service/Storage.js"

@@ -4,8 +4,8 @@
  */
 import { Effect, Exit } from "effect"
 import type { Write } from "../../raft/Action.js"
-import * as Entries from "../../raft/Entry.js"
 import type { Entry } from "../../raft/Entry.js"
+import * as Entries from "../../raft/Entry.js"
 import type { EntryId, Term } from "../../raft/EntryId.js"
 import { Log } from "../../raft/Log.js"
 import type { Recovered, Storage } from "../../service/Storage.js"

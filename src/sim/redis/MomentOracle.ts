@@ -8,8 +8,8 @@ import type { Host } from "../cluster/Host.js"
 import type { World } from "../engine/World.js"
 import type { LogView } from "./LogView.js"
 import type { Words } from "./RedisRequests.js"
-import * as Replies from "./Replies.js"
 import type { Reply } from "./Replies.js"
+import * as Replies from "./Replies.js"
 import type { LeaderTime, Moment } from "./Transcript.js"
 
 /** The promised bound, and a millisecond for each clock that is rounded. */

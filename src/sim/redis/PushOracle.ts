@@ -5,8 +5,8 @@
  */
 import type { LogView } from "./LogView.js"
 import * as RedisRequests from "./RedisRequests.js"
-import * as Replies from "./Replies.js"
 import type { Reply } from "./Replies.js"
+import * as Replies from "./Replies.js"
 
 export type Violate = (oracle: string, what: string) => void
 

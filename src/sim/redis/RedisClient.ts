@@ -7,11 +7,11 @@ import { EPOCH_MILLIS } from "../engine/SimClock.js"
 import type { SimScheduler } from "../engine/SimScheduler.js"
 import { NO_NODE } from "../engine/Timeline.js"
 import type { World } from "../engine/World.js"
-import * as RedisRequests from "./RedisRequests.js"
 import type { Request } from "./RedisRequests.js"
+import * as RedisRequests from "./RedisRequests.js"
 import * as Replies from "./Replies.js"
-import { SimSocket } from "./SimSocket.js"
 import type { Ending } from "./SimSocket.js"
+import { SimSocket } from "./SimSocket.js"
 import type { LeaderTime, Moment, Transcript } from "./Transcript.js"
 
 /** Mean times between two pipelines, and until a client leaves. */

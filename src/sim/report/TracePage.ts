@@ -105,8 +105,10 @@ const POLICY =
  * writeFileSync("run.html", TracePage.render(report, { title: "seed 7", command: "npm test" }))
  * ```
  */
-export const render = (report: Report, texts: { title: string; command: string }): string =>
-  `<!doctype html>
+export const render = (
+  report: Report,
+  texts: { title: string; command: string }
+): string => `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">

@@ -77,8 +77,7 @@ const functionOf = (script: string): string =>
   `f${SCRIPTS.findIndex((text) => script.startsWith(text))}`
 
 /** The function also writes a local of its library, which must not survive the call. */
-const libraryOf = (script: string): string =>
-  `#!lua name=${functionOf(script)}
+const libraryOf = (script: string): string => `#!lua name=${functionOf(script)}
    local calls = 0
    redis.register_function("${functionOf(script)}", function(KEYS, ARGV)
      calls = calls + 1

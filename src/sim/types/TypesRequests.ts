@@ -8,8 +8,8 @@ import type { DataCommand } from "../../kv/commands/DataCommand.js"
 import type { Argument } from "../../kv/commands/Syntax.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import type { Draw } from "../Application.js"
-import { oneOf, weighted } from "../cache/CacheDraws.js"
 import type { Make, Word } from "../cache/CacheDraws.js"
+import { oneOf, weighted } from "../cache/CacheDraws.js"
 import { drawAll, isDangerous, predictable } from "../cache/DescribedRequests.js"
 import * as ScriptRequests from "./ScriptRequests.js"
 import { keysFor, NEXT_NUMBER, NUMBERED_STREAM, wordFor } from "./TypesWords.js"
@@ -23,24 +23,25 @@ const COUNTS: ReadonlyArray<string> = ["numkeys", "numfields"]
  * All repeated arguments of a request are repeated equally often, as the keys and weights of ZUNION
  * must be. `wordOf` may replace the word that was drawn for an argument.
  */
-export const described = (
-  command: DataCommand,
-  mostTimes = 3,
-  wordOf = (_: Argument, word: Word): Word => word
-): MakeWords =>
-(id, draw) => {
-  const key = keysFor(command, draw)
-  const times = 1 + draw(mostTimes)
-  let nth = 0
-  const drawn = drawAll(command.arguments, draw, (argument) => {
-    if (COUNTS.includes(argument.name)) return String(times)
-    const word = argument.type === "key" ? key(draw) : wordFor(command, argument)(draw, id, nth++)
-    return wordOf(argument, word)
-  }, () => times)
-  const isNumbered = command.name === "xadd" && drawn[0]!.word === NUMBERED_STREAM
-  const words = drawn.map(({ word }) => isNumbered && word === "*" ? NEXT_NUMBER : word)
-  return Command.words(...command.name.split("|"), ...words)
-}
+export const described =
+  (
+    command: DataCommand,
+    mostTimes = 3,
+    wordOf = (_: Argument, word: Word): Word => word
+  ): MakeWords =>
+  (id, draw) => {
+    const key = keysFor(command, draw)
+    const times = 1 + draw(mostTimes)
+    let nth = 0
+    const drawn = drawAll(command.arguments, draw, (argument) => {
+      if (COUNTS.includes(argument.name)) return String(times)
+      const word = argument.type === "key" ? key(draw) : wordFor(command, argument)(draw, id, nth++)
+      return wordOf(argument, word)
+    }, () => times)
+    const isNumbered = command.name === "xadd" && drawn[0]!.word === NUMBERED_STREAM
+    const words = drawn.map(({ word }) => isNumbered && word === "*" ? NEXT_NUMBER : word)
+    return Command.words(...command.name.split("|"), ...words)
+  }
 
 const anyOf = (choices: ReadonlyArray<MakeWords>): MakeWords => {
   const choose = oneOf(...choices)

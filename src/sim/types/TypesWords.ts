@@ -9,8 +9,8 @@ import { Type, Version, VERSION_BYTES } from "../../kv/rdb/Format.js"
 import { Output } from "../../kv/rdb/Output.js"
 import { types } from "../../kv/types/Types.js"
 import type { Draw } from "../Application.js"
-import * as ArgumentDraws from "../cache/ArgumentDraws.js"
 import type { DrawKey, DrawWord } from "../cache/ArgumentDraws.js"
+import * as ArgumentDraws from "../cache/ArgumentDraws.js"
 import { hashKey, oneOf, valueOf, weighted } from "../cache/CacheDraws.js"
 
 /** The stream whose ids are never the time of the log, so that other commands can guess them. */

@@ -5,13 +5,13 @@
  * source line. Without this error the test would hang, because simulated time does not pass during
  * such a wait.
  */
-import { Fiber, FiberRef } from "effect"
 import type { Scheduler } from "effect"
+import { Fiber, FiberRef } from "effect"
 import { createHook } from "node:async_hooks"
 import timers from "node:timers"
 import timersPromises from "node:timers/promises"
-import * as Globals from "../Globals.js"
 import type { AnyFunction, Replace } from "../Globals.js"
+import * as Globals from "../Globals.js"
 import { awaitedBy, currentLine, mayBeAwaited, NEVER_MILLIS } from "../RealWaits.js"
 
 /** What the fibers of a scheduler use instead of the real world. */

@@ -3,8 +3,8 @@
  * client. If a process crashes, its programs end without running finalizers. If a process is asked
  * to stop, it first interrupts its programs, so that finalizers can use the cache.
  */
-import { Context, Effect, Exit, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import type { Duration } from "effect"
+import { Context, Effect, Exit, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import * as TestClocks from "../../api/TestClocks.js"
 import type { ClientHost } from "../../sim/clients/ClientHost.js"
 import type { Host } from "../../sim/cluster/Host.js"

@@ -9,8 +9,8 @@ import type { Fault } from "../../api/Faults.js"
 import * as Dice from "../../sim/engine/Dice.js"
 import { NO_NODE } from "../../sim/engine/Timeline.js"
 import type { Run } from "./Run.js"
-import { SHORT_GRACE_MICROS } from "./SimMachine.js"
 import type { SimMachine } from "./SimMachine.js"
+import { SHORT_GRACE_MICROS } from "./SimMachine.js"
 import type { SimProcess } from "./SimProcess.js"
 
 /** Mean time from the end of one fault by the clock to the beginning of the next. */

@@ -3,8 +3,8 @@
  * (redis/server/Serving.ts), so Redis clients run unchanged. One port leads to any running node,
  * and the next ones to each node.
  */
-import { Context, Effect } from "effect"
 import type { Scope } from "effect"
+import { Context, Effect } from "effect"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Store } from "../../kv/store/Store.js"
 import { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"
@@ -27,8 +27,8 @@ import type { ClusterCore } from "../ClusterCore.js"
 import type { History } from "./History.js"
 import * as RespText from "./RespText.js"
 import type { SimProcess } from "./SimProcess.js"
-import { NO_WIRE } from "./Wire.js"
 import type { Wire, WireHandlers } from "./Wire.js"
+import { NO_WIRE } from "./Wire.js"
 
 export const HOST = "127.0.0.1"
 

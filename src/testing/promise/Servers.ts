@@ -10,10 +10,10 @@ import { NO_NODE } from "../../sim/engine/Timeline.js"
 import { currentLine } from "../RealWaits.js"
 import type { Run } from "./Run.js"
 import type { SimProcess } from "./SimProcess.js"
-import { NO_WIRE } from "./Wire.js"
 import type { Open, Wire, WireHandlers } from "./Wire.js"
-import { WireEnd } from "./WireEnd.js"
+import { NO_WIRE } from "./Wire.js"
 import type { Parts } from "./WireEnd.js"
+import { WireEnd } from "./WireEnd.js"
 
 /** The ports that a system hands out. */
 const [FIRST_FREE_PORT, FREE_PORTS] = [49_152, 16_384]

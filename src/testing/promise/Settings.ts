@@ -1,6 +1,6 @@
 /** Checks the options of `simulate`. */
-import { ALL_FAULTS, FAULTS } from "../../api/Faults.js"
 import type { Fault } from "../../api/Faults.js"
+import { ALL_FAULTS, FAULTS } from "../../api/Faults.js"
 import * as Quantities from "../../live/options/Quantities.js"
 import * as MachineCalls from "../../promise/node/MachineCalls.js"
 import type { MachineDefinition } from "../../promise/PromiseMachine.js"

@@ -11,8 +11,8 @@ import { NO_NODE } from "../../sim/engine/Timeline.js"
 import type { ClockConditions } from "../../sim/faults/Scenario.js"
 import type { ClusterCore } from "../ClusterCore.js"
 import type { Program } from "./Api.js"
-import { SimProcess } from "./SimProcess.js"
 import type { Parts } from "./SimProcess.js"
+import { SimProcess } from "./SimProcess.js"
 
 /** How long a process that the test stops may take to end, as in Kubernetes. */
 const GRACE_MICROS = 30_000_000

@@ -36,31 +36,34 @@ interface Attempt<A> {
 
 type Attempting<A> = (only: ReadonlyArray<string> | undefined) => Promise<Attempt<A>>
 
-const attempting = <A>(
-  settings: Settings.Settings,
-  seed: number,
-  test: (cluster: Cluster) => A | PromiseLike<A>,
-  warn: (message: string) => void
-): Attempting<A> =>
-async (only) => {
-  const kinds = settings.faults.filter((kind) =>
-    !CONDITIONS.includes(kind) || (only?.includes(kind) ?? true)
-  )
-  const run = new Run({ ...settings, faults: kinds, only }, seed, warn)
-  const cluster = ClusterApi.make(run)
-  const outcome = await run.execute(async () => {
-    await cluster.leader()
-    await cluster.sleep(SETTLING_MILLIS)
-    run.faults.start()
-    return test(cluster)
-  })
-  const { missing } = run.servers
-  return {
-    run,
-    outcome: missing === undefined || "error" in outcome ? outcome : { error: new Error(missing) },
-    faults: [...kinds.filter((kind) => CONDITIONS.includes(kind)), ...run.faults.struck]
+const attempting =
+  <A>(
+    settings: Settings.Settings,
+    seed: number,
+    test: (cluster: Cluster) => A | PromiseLike<A>,
+    warn: (message: string) => void
+  ): Attempting<A> =>
+  async (only) => {
+    const kinds = settings.faults.filter((kind) =>
+      !CONDITIONS.includes(kind) || (only?.includes(kind) ?? true)
+    )
+    const run = new Run({ ...settings, faults: kinds, only }, seed, warn)
+    const cluster = ClusterApi.make(run)
+    const outcome = await run.execute(async () => {
+      await cluster.leader()
+      await cluster.sleep(SETTLING_MILLIS)
+      run.faults.start()
+      return test(cluster)
+    })
+    const { missing } = run.servers
+    return {
+      run,
+      outcome: missing === undefined || "error" in outcome
+        ? outcome
+        : { error: new Error(missing) },
+      faults: [...kinds.filter((kind) => CONDITIONS.includes(kind)), ...run.faults.struck]
+    }
   }
-}
 
 /** Prints each message once. */
 const warner = (): (message: string) => void => {

@@ -8,8 +8,8 @@ import { printable } from "../FailureReport.js"
 import * as Output from "./builtins/Output.js"
 import type { Run } from "./Run.js"
 import type { SimMachine } from "./SimMachine.js"
-import { TEST } from "./SimProcess.js"
 import type { SimProcess } from "./SimProcess.js"
+import { TEST } from "./SimProcess.js"
 
 const RESTART_MICROS = 1_000_000
 

@@ -95,11 +95,10 @@ describe("the leases of a process", () => {
     one.keeper.tick()
     one.sent.pop()!.answer({ _tag: "UnknownOutcome" })
     one.keeper.tick()
-    assert.deepStrictEqual([one.apply(), isLost(slow!), tokenOf(next!)], [
-      ["YieldClaims"],
-      false,
-      2
-    ])
+    assert.deepStrictEqual(
+      [one.apply(), isLost(slow!), tokenOf(next!)],
+      [["YieldClaims"], false, 2]
+    )
   })
 
   it("end before their TTL, counted from when the last successful renewal was sent", () => {
@@ -154,10 +153,10 @@ describe("the leases of a process", () => {
     assert.isTrue(store.leases.isHeld("la", 1))
     one.keeper.release(one.keeper.take({ ...wanted, name: "lc" }))
     one.apply()
-    assert.deepStrictEqual([store.leases.isHeld("la", 1), store.leases.isHeld("lb", 2)], [
-      false,
-      true
-    ])
+    assert.deepStrictEqual(
+      [store.leases.isHeld("la", 1), store.leases.isHeld("lb", 2)],
+      [false, true]
+    )
   })
 
   it("are released again after a failed release, also if the process has no other lease", () => {

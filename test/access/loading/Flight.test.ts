@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest"
-import { initial, step, WAITS } from "../../../src/access/loading/Flight.js"
 import type { Action, Event, Purpose } from "../../../src/access/loading/Flight.js"
+import { initial, step, WAITS } from "../../../src/access/loading/Flight.js"
 import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 
 const trouble = { _tag: "Unavailable" } as const

@@ -51,10 +51,11 @@ const slowCache = (staleFor: "1m" | undefined) =>
       load: call.load,
       settle,
       ask: async () => {
-        const leaves = Array.from({ length: CALLERS }, () =>
-          binding.get([1], call as never, () => {})!)
-        await vi.waitUntil(() =>
-          held.length > 0, { interval: 1, timeout: 30_000 })
+        const leaves = Array.from(
+          { length: CALLERS },
+          () => binding.get([1], call as never, () => {})!
+        )
+        await vi.waitUntil(() => held.length > 0, { interval: 1, timeout: 30_000 })
         await settle()
         return leaves
       },

@@ -1,7 +1,7 @@
 import { Cause, Effect } from "effect"
 import { expect, it, vi } from "vitest"
-import { Unsent, UNSENT_BYTES } from "../../../src/access/loading/Unsent.js"
 import type { Invalidation } from "../../../src/access/loading/Unsent.js"
+import { Unsent, UNSENT_BYTES } from "../../../src/access/loading/Unsent.js"
 import type { Key } from "../../../src/contract/Key.js"
 
 const PREFIX = "p:" as Key

@@ -1,8 +1,8 @@
 /**
  * The contract of the `MessageStorage` of Effect Cluster. Its own one in memory meets it, and ours.
  */
-import { EntityAddress, MessageStorage, ShardId, Snowflake } from "@effect/cluster"
 import type { Envelope, Reply } from "@effect/cluster"
+import { EntityAddress, MessageStorage, ShardId, Snowflake } from "@effect/cluster"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, TestClock } from "effect"
 import * as MessageInbox from "../../../src/adapters/effect/MessageInbox.js"
@@ -117,9 +117,11 @@ describe.each([
     Effect.gen(function*() {
       const storage = yield* make
       const long = "😀".repeat(20_000)
-      const tags = yield* Effect.forEach([`${long}a`, `${long}b`, `${long}a`], (primaryKey, at) =>
-        Effect.map(save(storage, request(String(at)), { primaryKey }), ({ _tag }) =>
-          _tag))
+      const tags = yield* Effect.forEach(
+        [`${long}a`, `${long}b`, `${long}a`],
+        (primaryKey, at) =>
+          Effect.map(save(storage, request(String(at)), { primaryKey }), ({ _tag }) => _tag)
+      )
       assert.deepStrictEqual(tags, ["Success", "Success", "Duplicate"])
     }).pipe(Effect.provide(layerCache)))
 

@@ -26,10 +26,10 @@ describe("a pattern", () => {
     fc.assert(
       fc.property(texts, texts, (source, text) => {
         const [plain, parsed] = [new Pattern.Pattern(source), new Pattern.Pattern(source, false)]
-        assert.deepStrictEqual([plain.isMatch(text), plain.steps], [
-          parsed.isMatch(text),
-          parsed.steps
-        ])
+        assert.deepStrictEqual(
+          [plain.isMatch(text), plain.steps],
+          [parsed.isMatch(text), parsed.steps]
+        )
       }),
       { numRuns: 1_000 }
     )

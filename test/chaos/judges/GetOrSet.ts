@@ -7,8 +7,8 @@ import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { Refusal } from "../../process/RespClient.js"
 import { oneOf } from "../Draw.js"
-import { now } from "./Judge.js"
 import type { Judge } from "./Judge.js"
+import { now } from "./Judge.js"
 
 type Event =
   | { readonly _tag: "Got"; readonly key: string; readonly version: number; readonly since: number }

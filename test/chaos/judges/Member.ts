@@ -7,13 +7,13 @@ import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { parseArgs } from "node:util"
 import { connect, open } from "raftcache/promise"
-import { ConnectionLost, RespClient } from "../../process/RespClient.js"
 import type { Reply } from "../../process/RespClient.js"
+import { ConnectionLost, RespClient } from "../../process/RespClient.js"
 import { drawFrom } from "../Draw.js"
-import { now } from "./Judge.js"
 import type { Common, Member } from "./Judge.js"
-import { CONNECTED, EVENTS_FILE, judges, OUTAGE_MILLIS, SIGNALS } from "./Judges.js"
+import { now } from "./Judge.js"
 import type { Trial } from "./Judges.js"
+import { CONNECTED, EVENTS_FILE, judges, OUTAGE_MILLIS, SIGNALS } from "./Judges.js"
 
 /** The process looks at the clock this often, and records a longer gap as a pause. */
 const WATCH_MILLIS = 20

@@ -2,15 +2,15 @@
 import { setTimeout } from "node:timers/promises"
 import type { Cluster, Node } from "../../process/Cluster.js"
 import type { Program } from "../../process/Program.js"
-import { oneOf, shuffled } from "../Draw.js"
 import type { Draw } from "../Draw.js"
-import { faults, isolated, paused } from "../Faults.js"
+import { oneOf, shuffled } from "../Draw.js"
 import type { Fault } from "../Faults.js"
+import { faults, isolated, paused } from "../Faults.js"
 import { FaultyCluster } from "../FaultyCluster.js"
 import { Fleet } from "../Fleet.js"
 import { Proxies } from "../Proxies.js"
-import { CONNECTED, judges, OUTAGE_MILLIS, SIGNALS } from "./Judges.js"
 import type { Trial } from "./Judges.js"
+import { CONNECTED, judges, OUTAGE_MILLIS, SIGNALS } from "./Judges.js"
 
 export interface Stage {
   readonly cluster: FaultyCluster

@@ -6,12 +6,12 @@ import { mkdirSync, readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { drawFrom, shuffled } from "../Draw.js"
-import { now } from "./Judge.js"
 import type { Common, Recorded } from "./Judge.js"
-import { EVENTS_FILE, judges, SIGNALS } from "./Judges.js"
+import { now } from "./Judge.js"
 import type { Trial } from "./Judges.js"
-import { connected, embedded, FLUSH, PEACE_MILLIS, PROCESSES } from "./Stage.js"
+import { EVENTS_FILE, judges, SIGNALS } from "./Judges.js"
 import type { Files, Stage } from "./Stage.js"
+import { connected, embedded, FLUSH, PEACE_MILLIS, PROCESSES } from "./Stage.js"
 
 export interface Outcome {
   readonly judge: string

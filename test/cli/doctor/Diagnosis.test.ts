@@ -160,24 +160,34 @@ describe("with a leader, the diagnosis", () => {
     ["problem disk", { disk_free_inodes: "0", disk_inodes: "40" }, { disk_inodes: "0" }],
     ["problem memory", limited, { maxmemory_effective: "0" }],
     ["problem memory", limited, { maxmemory_policy: "allkeys-lru" }],
-    ["problem memory", { ...limited, maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" }, {
-      db3: "keys=9,expires=9"
-    }],
+    [
+      "problem memory",
+      { ...limited, maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" },
+      { db3: "keys=9,expires=9" }
+    ],
     ["problem memory", { out_of_memory: "1" }, { out_of_memory: "0" }],
     ["problem max-clients", { connected_clients: "9", maxclients: "9" }, { maxclients: "10" }],
     ["problem disk-stall", { disk_wait_seconds: "5" }, { disk_wait_seconds: "0.2" }],
-    ["problem lag", { member_n2: "connected=1,behind=10001" }, {
-      member_n2: "connected=1,behind=9"
-    }],
-    ["note elections", { leader_changes: "6", uptime_in_seconds: "60" }, {
-      uptime_in_seconds: "1800"
-    }],
-    ["note slow-disk", { sync_percentiles_usec: "p50=1,p99=131072" }, {
-      sync_percentiles_usec: "p99=9,p99.9=131072"
-    }],
-    ["note pauses", { event_loop_delay_percentiles_usec: "p99=131072" }, {
-      event_loop_delay_percentiles_usec: "p99=9"
-    }],
+    [
+      "problem lag",
+      { member_n2: "connected=1,behind=10001" },
+      { member_n2: "connected=1,behind=9" }
+    ],
+    [
+      "note elections",
+      { leader_changes: "6", uptime_in_seconds: "60" },
+      { uptime_in_seconds: "1800" }
+    ],
+    [
+      "note slow-disk",
+      { sync_percentiles_usec: "p50=1,p99=131072" },
+      { sync_percentiles_usec: "p99=9,p99.9=131072" }
+    ],
+    [
+      "note pauses",
+      { event_loop_delay_percentiles_usec: "p99=131072" },
+      { event_loop_delay_percentiles_usec: "p99=9" }
+    ],
     ["problem overload", { overloaded: "1" }, { overloaded: "0" }],
     ["note refused-writes", { overload_refusals: "1" }, { overload_refusals: "0" }],
     ["note unknown-writes", { unknown_writes: "1" }, { unknown_writes: "0" }],

@@ -1,8 +1,8 @@
 /** The samples behind the plots of the status page. */
 import { assert, describe, it } from "@effect/vitest"
 import { Histogram } from "../../../src/base/Histogram.js"
-import { History, SAMPLES_LIMIT } from "../../../src/cli/http/History.js"
 import type { Read } from "../../../src/cli/http/History.js"
+import { History, SAMPLES_LIMIT } from "../../../src/cli/http/History.js"
 
 const reading = (commands: number, ...durations: ReadonlyArray<Histogram>): Read => (metric) =>
   metric === "command_duration_seconds"
@@ -62,9 +62,9 @@ describe("the history of a node", () => {
   it("keeps only the latest samples", () => {
     const history = new History(0)
     for (let at = 1; at <= SAMPLES_LIMIT + 2; at++) history.add(at, "n1", reading(0))
-    assert.deepStrictEqual([history.samples.length, history.samples[0]!.atMillis], [
-      SAMPLES_LIMIT,
-      3
-    ])
+    assert.deepStrictEqual(
+      [history.samples.length, history.samples[0]!.atMillis],
+      [SAMPLES_LIMIT, 3]
+    )
   })
 })

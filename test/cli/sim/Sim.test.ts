@@ -3,8 +3,8 @@ import { Cause, Effect, Exit, Fiber, Option, TestClock } from "effect"
 import * as Sim from "../../../src/cli/sim/Sim.js"
 import type { Runner } from "../../../src/cli/sim/SimPool.js"
 import * as SimSeed from "../../../src/cli/sim/SimSeed.js"
-import { engineOf, environmentOf, run } from "./SimFake.js"
 import type { Plan } from "./SimFake.js"
+import { engineOf, environmentOf, run } from "./SimFake.js"
 
 /** Parses every line of the output. */
 const json = (output: string) =>
@@ -125,9 +125,10 @@ describe("raftcache sim", () => {
     Effect.gen(function*() {
       const failing = { 4: "one", 9: "two" }
       const { error, files, output } = yield* simulate("--seeds 1..9 --shrink", { failing })
-      assert.deepStrictEqual([...files], [
-        ["raftcache-sim-4.json", `{"seed":4,"nodes":1,"oracle":"one"}`]
-      ])
+      assert.deepStrictEqual(
+        [...files],
+        [["raftcache-sim-4.json", `{"seed":4,"nodes":1,"oracle":"one"}`]]
+      )
       assert.include(output, "a story of 1 node, 1 event\n")
       assert.include(output, ", in 7 runs: raftcache sim --replay raftcache-sim-4.json\n")
       assert.match(error!.message, /raftcache sim --seed 4$/)

@@ -108,10 +108,11 @@ describe("a pool of lanes", () => {
         shrink: () => Effect.dieMessage("not asked")
       }))
       const done: Array<SimSeed.Summary> = []
-      yield* SimPool.soak(runners, counting(1, 50), (summary) =>
-        Effect.sync(() =>
-          void done.push(summary)
-        ))
+      yield* SimPool.soak(
+        runners,
+        counting(1, 50),
+        (summary) => Effect.sync(() => void done.push(summary))
+      )
       const seeds = done.map(({ seed }) => seed).sort((a, b) => a - b)
       assert.deepStrictEqual(seeds, Array.from({ length: 50 }, (_, at) => at + 1))
       assert.strictEqual(new Set(done.map(({ traceHash }) => traceHash)).size, 3)

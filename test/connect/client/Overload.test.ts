@@ -7,8 +7,8 @@ import { withoutCommand } from "../../../src/connect/server/ClientWrites.js"
 import * as ClientCommand from "../../../src/contract/ClientCommand.js"
 import * as Command from "../../../src/contract/Command.js"
 import type { Key } from "../../../src/contract/Key.js"
-import { Stage, TIMEOUT_MILLIS } from "./Stage.js"
 import type { Script } from "./Stage.js"
+import { Stage, TIMEOUT_MILLIS } from "./Stage.js"
 
 /** A node that makes progress, but answers nothing else. */
 const slow: Script = (asked, usual, visit) => {

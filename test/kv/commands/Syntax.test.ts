@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
+import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import * as Commands from "../../../src/redis/commands/Commands.js"
 
 /** One word for each argument: optional ones in brackets, repeatable ones with a star. */

@@ -19,8 +19,8 @@ import { Tree } from "../../../src/kv/values/Tree.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
 import { many } from "../types/Reading.js"
-import { shown } from "../types/Replica.js"
 import type { Shown } from "../types/Replica.js"
+import { shown } from "../types/Replica.js"
 
 const GIVEN_UP = Symbol("given up")
 

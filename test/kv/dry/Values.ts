@@ -2,8 +2,8 @@
 import * as Layout from "../../../src/kv/memory/Layout.js"
 import type { Request } from "../twins/Requests.js"
 import { many } from "../types/Reading.js"
-import { requestsIn } from "./DryRequests.js"
 import type { BY_TYPE } from "./DryRequests.js"
+import { requestsIn } from "./DryRequests.js"
 
 export interface Value {
   readonly type: keyof typeof BY_TYPE

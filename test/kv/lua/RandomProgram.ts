@@ -126,11 +126,14 @@ class Generator {
         () => `${this.#one("x", "y")} = ${this.#notNil()}`,
         () => `[ ${this.#key()} ] = ${this.#notNil()}`
       )
-    return this.#expression([() => this.#variable("t")], [
-      () => `{ ${this.#some(5, field, this.#one(", ", "; "))} }`,
-      () => `{ ${this.#some(60, () => this.#one("1", "2", "nil"))} }`,
-      () => `setmetatable({}, { ${this.#one("__index", "__newindex")} = ${this.#table()} })`
-    ])
+    return this.#expression(
+      [() => this.#variable("t")],
+      [
+        () => `{ ${this.#some(5, field, this.#one(", ", "; "))} }`,
+        () => `{ ${this.#some(60, () => this.#one("1", "2", "nil"))} }`,
+        () => `setmetatable({}, { ${this.#one("__index", "__newindex")} = ${this.#table()} })`
+      ]
+    )
   }
 
   #key(): string {

@@ -5,8 +5,8 @@ import { LuaError } from "../../../src/kv/lua/Errors.js"
 import { libraries } from "../../../src/kv/lua/library/Libraries.js"
 import * as Lua from "../../../src/kv/lua/Lua.js"
 import { Meter } from "../../../src/kv/lua/Meter.js"
-import { typeOf } from "../../../src/kv/lua/Value.js"
 import type { Value } from "../../../src/kv/lua/Value.js"
+import { typeOf } from "../../../src/kv/lua/Value.js"
 
 const standard = Lua.environmentOf(libraries)
 

@@ -2,8 +2,8 @@
 import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
 import { WRITES_TOO_MUCH } from "../../../src/kv/commands/EntryBudget.js"
 import type { Shown } from "../types/Replica.js"
-import { LONG, LOOP, names, NO_COPY, SETTINGS } from "./Rule.js"
 import type { Replica, Rule } from "./Rule.js"
+import { LONG, LOOP, names, NO_COPY, SETTINGS } from "./Rule.js"
 
 /** Limits under which an entry can copy a long string once, but not twice. */
 const ONE_COPY = { copied: { one: 2_000, others: 500 } }

@@ -2,8 +2,8 @@
 import { claimOf } from "../../../src/contract/LeaseNames.js"
 import { LEASE_LOST } from "../../../src/contract/replies/ErrorTexts.js"
 import { EARLIEST_MILLIS, TimeReset } from "../../../src/kv/store/TimeReset.js"
-import { FILL, KEY, LONG, names, TAG } from "./Rule.js"
 import type { Rule } from "./Rule.js"
+import { FILL, KEY, LONG, names, TAG } from "./Rule.js"
 
 export const DATA: Record<string, Rule> = {
   "a hash that has shrunk forgets its order in a snapshot": {

@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.js"
 import type { Event } from "../../../src/kv/rdb/FileReader.js"
+import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.js"
 import { Opcode, Type } from "../../../src/kv/rdb/Format.js"
 import { STRING_LIMIT_BYTES } from "../../../src/kv/rdb/Input.js"
 import { BATCH_ITEMS } from "../../../src/kv/rdb/Parts.js"
+import type { Piece } from "./Handmade.js"
 import {
   bytesOf,
   compressed,
@@ -16,7 +17,6 @@ import {
   stream,
   textOf
 } from "./Handmade.js"
-import type { Piece } from "./Handmade.js"
 import { EXPIRES_AT, hasRedis, LIBRARY, sampleOf, servers } from "./Samples.js"
 
 const wordsOf = (value: unknown): ReadonlyArray<string> => {

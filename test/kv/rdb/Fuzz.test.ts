@@ -4,8 +4,8 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import type { Draw } from "../../../src/base/PseudoRandom.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.js"
 import { CHECKSUM_BYTES } from "../../../src/kv/rdb/Format.js"
 import { runs } from "../../Long.js"

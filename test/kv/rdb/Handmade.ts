@@ -1,8 +1,8 @@
 /** Writes RDB by hand, for what no server at hand writes, and gives it to the code under test. */
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import { Crc64 } from "../../../src/kv/rdb/Crc64.js"
-import { FileReader } from "../../../src/kv/rdb/FileReader.js"
 import type { Event } from "../../../src/kv/rdb/FileReader.js"
+import { FileReader } from "../../../src/kv/rdb/FileReader.js"
 import { Opcode, Type, Version } from "../../../src/kv/rdb/Format.js"
 import { Output } from "../../../src/kv/rdb/Output.js"
 

@@ -8,6 +8,7 @@ import { Container, Type, Version } from "../../../src/kv/rdb/Format.js"
 import { commands, WORK_LIMIT_BYTES } from "../../../src/kv/rdb/RestoreCommand.js"
 import { IS_LONG } from "../../Long.js"
 import type { Shown } from "../types/Replica.js"
+import type { Piece } from "./Handmade.js"
 import {
   bytesOf,
   compressed,
@@ -19,7 +20,6 @@ import {
   payloadOf,
   stream
 } from "./Handmade.js"
-import type { Piece } from "./Handmade.js"
 import { Restoring } from "./Restoring.js"
 import { hasRedis, questionsFor, sampleOf, servers } from "./Samples.js"
 

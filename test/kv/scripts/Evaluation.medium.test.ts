@@ -177,12 +177,11 @@ describe("the reply of a script", () => {
       local before = redis.call('get', 'a')
       redis.call('setrange', 'a', 100000, 'y')
       return before`
-    const [, kept] = replica.exec(["DEL", "a"], ["EVAL", script, "0"], [
-      "SETRANGE",
-      "a",
-      "100000",
-      "z"
-    ]) as [number, string]
+    const [, kept] = replica.exec(
+      ["DEL", "a"],
+      ["EVAL", script, "0"],
+      ["SETRANGE", "a", "100000", "z"]
+    ) as [number, string]
     expect(kept.slice(-2)).toBe("\0x")
   })
 })

@@ -1,6 +1,6 @@
 /** Finds the texts in the sources that a script may see. */
-import { parse } from "acorn"
 import type { AnyNode } from "acorn"
+import { parse } from "acorn"
 import { fullAncestor } from "acorn-walk"
 import { transform } from "esbuild"
 import { readdirSync, readFileSync } from "node:fs"

@@ -11,8 +11,8 @@ import * as Levels from "../../../src/contract/Levels.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
 import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
-import * as Requests from "./Requests.js"
 import type { Forms, Request } from "./Requests.js"
+import * as Requests from "./Requests.js"
 
 /** `Nested` is a script in a transaction. `Undone` is a long script that is stopped. */
 export interface Calls {

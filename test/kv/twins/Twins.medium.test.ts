@@ -7,8 +7,8 @@ import { randomInt } from "node:crypto"
 import { it } from "vitest"
 import { IS_LONG, runs } from "../../Long.js"
 import { turn } from "../../Turn.js"
-import { randomLog } from "./RandomLog.js"
 import type { Event, Log } from "./RandomLog.js"
+import { randomLog } from "./RandomLog.js"
 import { failureOf } from "./Twins.js"
 
 const MINUTES = Number(process.env["RAFTCACHE_TWINS_MINUTES"] ?? 0)

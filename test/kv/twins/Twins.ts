@@ -8,8 +8,8 @@ import * as Eviction from "../../../src/kv/store/Eviction.js"
 import type { Store } from "../../../src/kv/store/Store.js"
 import { digest } from "../../../src/kv/store/StoreDigest.js"
 import type { Calls, Event, Log, Read } from "./RandomLog.js"
-import { scriptOf } from "./Requests.js"
 import type { Request } from "./Requests.js"
+import { scriptOf } from "./Requests.js"
 import { Twin } from "./Twin.js"
 
 /** The data are compared only after so many entries, because a digest visits all of them. */

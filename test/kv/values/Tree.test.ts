@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import * as Steps from "../../../src/base/Steps.js"
 import { Leaf } from "../../../src/kv/values/Leaf.js"
-import { standardShape, Tree } from "../../../src/kv/values/Tree.js"
 import type { Shape } from "../../../src/kv/values/Tree.js"
+import { standardShape, Tree } from "../../../src/kv/values/Tree.js"
 
 const tiny: Shape = { leafBytes: 32, children: 4 }
 

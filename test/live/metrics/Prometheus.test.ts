@@ -100,8 +100,11 @@ describe("the text for Prometheus", () => {
     Effect.gen(function*() {
       const ask = yield* serve
       const after = (line: string) =>
-        Effect.zipWith(ask(...line.split(" ")), RaftCache.metrics, (_, text) =>
-          samplesOf(text)["keys_evictable"])
+        Effect.zipWith(
+          ask(...line.split(" ")),
+          RaftCache.metrics,
+          (_, text) => samplesOf(text)["keys_evictable"]
+        )
       expect(yield* after("SET a x EX 1000")).toBe(0)
       expect(yield* after("CONFIG SET maxmemory-policy volatile-lru")).toBe(1)
       expect(yield* after("PERSIST a")).toBe(0)

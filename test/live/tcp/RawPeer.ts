@@ -2,10 +2,10 @@
  * A peer without a node, for tests of the TCP network: the test itself writes the bytes that a node
  * receives, and reads its replies.
  */
-import { Deferred, Effect, FiberSet, Queue } from "effect"
 import type { Scope } from "effect"
-import * as Net from "node:net"
+import { Deferred, Effect, FiberSet, Queue } from "effect"
 import type { AddressInfo } from "node:net"
+import * as Net from "node:net"
 import * as Frame from "../../../src/wire/Frame.js"
 import * as Handshake from "../../../src/wire/Handshake.js"
 import type { Lineage } from "../../../src/wire/Lineage.js"

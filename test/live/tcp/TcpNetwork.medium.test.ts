@@ -12,17 +12,17 @@ const world = (
   protection?: ClusterSecret.Protection
 ) =>
   Effect.map(
-    Effect.forEach(["n1", "n2", "n3"], (id) =>
-      Effect.map(RawPeer.freePort, (port) => ({ id, host: RawPeer.host, port }))),
+    Effect.forEach(
+      ["n1", "n2", "n3"],
+      (id) => Effect.map(RawPeer.freePort, (port) => ({ id, host: RawPeer.host, port }))
+    ),
     (members) => ({
       addresses: Members.addressesOf(members),
       network: (node: string) =>
         TcpNetwork.layer({
           ...RawPeer.options(node),
           protection,
-          listen: members.find(({ id }) =>
-            id === node
-          ) ?? assert.fail(`no node ${node}`),
+          listen: members.find(({ id }) => id === node) ?? assert.fail(`no node ${node}`),
           ...(node === "n1" ? { gate } : {})
         })
     })

@@ -5,8 +5,8 @@
 import { Effect, Either, Layer, Logger, LogLevel } from "effect"
 import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.js"
 import type { Persist } from "../../../src/raft/Action.js"
-import { Storage } from "../../../src/service/Storage.js"
 import type { Recovered, StorageError } from "../../../src/service/Storage.js"
+import { Storage } from "../../../src/service/Storage.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
 import { entry, inEffects, options, persist } from "./StorageContract.js"
 

@@ -11,11 +11,11 @@ import * as Configurations from "../../../src/raft/Configuration.js"
 import * as Entry from "../../../src/raft/Entry.js"
 import * as EntryId from "../../../src/raft/EntryId.js"
 import { Disk } from "../../../src/service/Disk.js"
-import { Storage } from "../../../src/service/Storage.js"
 import type { StorageError } from "../../../src/service/Storage.js"
+import { Storage } from "../../../src/service/Storage.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
-import { entry, inEffects, options, persist } from "./StorageContract.js"
 import type { InEffects } from "./StorageContract.js"
+import { entry, inEffects, options, persist } from "./StorageContract.js"
 
 const self = { id: "n1", address: "10.0.0.1:7101" }
 

@@ -3,14 +3,14 @@
  * several times, like the data folder of a node that restarts.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Effect, Exit } from "effect"
 import type { Layer, Scope } from "effect"
+import { Cause, Effect, Exit } from "effect"
 import type { Options } from "../../../src/node/log/WriteAheadLog.js"
 import type { HardState, Persist, Write } from "../../../src/raft/Action.js"
 import * as Configurations from "../../../src/raft/Configuration.js"
 import * as Entry from "../../../src/raft/Entry.js"
-import { Storage } from "../../../src/service/Storage.js"
 import type { Recovered, StorageError } from "../../../src/service/Storage.js"
+import { Storage } from "../../../src/service/Storage.js"
 
 export type Open = (options: Options) => Layer.Layer<Storage, StorageError>
 

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest"
 import type { ReadOutcome, WriteOutcome } from "../../../src/node/Node.js"
 import type { Hold } from "../../../src/node/requests/Holds.js"
 import { Sender } from "../../../src/node/requests/Sender.js"
-import { Writes } from "../../../src/node/requests/Writes.js"
 import type { Parts } from "../../../src/node/requests/Writes.js"
+import { Writes } from "../../../src/node/requests/Writes.js"
 
 const TIMEOUT_TICKS = 500
 

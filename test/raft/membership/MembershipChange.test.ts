@@ -7,8 +7,8 @@ import type { Configuration } from "../../../src/raft/Configuration.js"
 import type { Index } from "../../../src/raft/EntryId.js"
 import type { Event, NodeId } from "../../../src/raft/Event.js"
 import * as Raft from "../../../src/raft/Raft.js"
-import * as States from "../../../src/raft/State.js"
 import type { State } from "../../../src/raft/State.js"
+import * as States from "../../../src/raft/State.js"
 import {
   accepted,
   actionsOf,
@@ -169,10 +169,10 @@ describe("an added node", () => {
     const [one] = run(two, ...caughtUp)
     equal(one.configuration.learners, ["m1", "m2"])
     const both = held(one, "m1", "m2")
-    equal([both.configuration.voters, both.configuration.learners], [
-      ["n1", "n2", "n3", "m1", "m2"],
-      []
-    ])
+    equal(
+      [both.configuration.voters, both.configuration.learners],
+      [["n1", "n2", "n3", "m1", "m2"], []]
+    )
   })
 
   it("keeps its replication progress when it becomes a voter, as do all others", () => {
@@ -479,10 +479,13 @@ describe("the next leader during a membership change", () => {
 describe("a node starts an election", () => {
   const stands = (state: State): boolean => run(state, tick(40))[0].role !== "Follower"
   const booted = (...configurations: ReadonlyArray<Configuration>): State =>
-    Raft.boot({ ...node().config, bootstrap: members(0, []) }, {
-      hardState: { term: 1, vote: undefined },
-      entries: configurations.map((each) => configured(1, each))
-    })
+    Raft.boot(
+      { ...node().config, bootstrap: members(0, []) },
+      {
+        hardState: { term: 1, vote: undefined },
+        entries: configurations.map((each) => configured(1, each))
+      }
+    )
 
   it("if it is a voter in either set", () => {
     equal(stands(booted(members(1, ["n1", "n2"]))), true)

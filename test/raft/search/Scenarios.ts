@@ -15,36 +15,39 @@ import type { Scenario } from "./Search.js"
 const THREE = ["n1", "n2", "n3"]
 
 /** Requests to n1, by tick. The clients of `readers` want a read lease all the time. */
-const asking = (
-  events: Readonly<Record<number, Event>>,
-  readers: ReadonlyArray<NodeId> = []
-): Scenario["requests"] =>
-(now) => [
-  ...readers.map((id) => [id, { _tag: "WantReadLease", isWanted: true }] as const),
-  ...events[now] === undefined ? [] : [["n1", events[now]] as const]
-]
+const asking =
+  (
+    events: Readonly<Record<number, Event>>,
+    readers: ReadonlyArray<NodeId> = []
+  ): Scenario["requests"] =>
+  (now) => [
+    ...readers.map((id) => [id, { _tag: "WantReadLease", isWanted: true }] as const),
+    ...events[now] === undefined ? [] : [["n1", events[now]] as const]
+  ]
 
 /** Adds a linearizable read at `reader` in each tick of a period. */
-const reading = (
-  reader: NodeId,
-  [first, last]: readonly [number, number],
-  requests: Scenario["requests"]
-): Scenario["requests"] =>
-(now) => [
-  ...requests(now),
-  ...now >= first && now <= last ? [[reader, read(100 + now)] as const] : []
-]
+const reading =
+  (
+    reader: NodeId,
+    [first, last]: readonly [number, number],
+    requests: Scenario["requests"]
+  ): Scenario["requests"] =>
+  (now) => [
+    ...requests(now),
+    ...now >= first && now <= last ? [[reader, read(100 + now)] as const] : []
+  ]
 
 /** Adds data that arrives in each tick of a period, even on a link that is cut meanwhile. */
-const arriving = (
-  [from, to]: readonly [NodeId, NodeId],
-  [first, last]: readonly [number, number],
-  requests: Scenario["requests"]
-): Scenario["requests"] =>
-(now) => [
-  ...requests(now),
-  ...now >= first && now <= last ? [[to, dataArrived(from)] as const] : []
-]
+const arriving =
+  (
+    [from, to]: readonly [NodeId, NodeId],
+    [first, last]: readonly [number, number],
+    requests: Scenario["requests"]
+  ): Scenario["requests"] =>
+  (now) => [
+    ...requests(now),
+    ...now >= first && now <= last ? [[to, dataArrived(from)] as const] : []
+  ]
 
 const writeAt = (now: number): Record<number, Event> => now < 15 ? {} : { [now]: propose(now) }
 

@@ -5,8 +5,8 @@ import * as Refusals from "../../../src/redis/server/Refusals.js"
 import * as PasswordHash from "../../../src/redis/state/PasswordHash.js"
 import * as Users from "../../../src/redis/state/Users.js"
 import { serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
 import type { RawClient } from "../RawClient.js"
+import { request } from "../RawClient.js"
 
 /** Everything that the client receives from now on, up to and including `end`. */
 const hear = (client: RawClient, end: string): Effect.Effect<string> =>

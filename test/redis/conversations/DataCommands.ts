@@ -5,11 +5,12 @@
  */
 import { FastCheck as fc } from "effect"
 import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
-import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
+import * as Syntax from "../../../src/kv/commands/Syntax.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as Expiry from "./ExpiryTimes.js"
 import * as GeoWords from "./GeoWords.js"
+import type { Family, Phrase, Vocabulary } from "./Grammar.js"
 import {
   anyKey,
   field,
@@ -29,7 +30,6 @@ import {
   value,
   written
 } from "./Grammar.js"
-import type { Family, Phrase, Vocabulary } from "./Grammar.js"
 import * as HyperLogLogWords from "./HyperLogLogWords.js"
 import * as ListWords from "./ListWords.js"
 import { COMPARED_VERSION } from "./RedisPair.js"

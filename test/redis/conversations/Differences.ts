@@ -139,12 +139,13 @@ const manyFields = ["HSET", "h", ...Array.from({ length: 1200 }, (_, index) => `
 /** In the year 287,000. This server treats all later times as equal. */
 const FAR_MILLIS = 9e15
 
-const orFar = (farthest: number, isSame: Difference["isSame"]): Difference["isSame"] =>
-(
-  ours,
-  theirs,
-  words
-) => [ours, theirs].every(({ text }) => Number(text) > farthest) || isSame(ours, theirs, words)
+const orFar =
+  (farthest: number, isSame: Difference["isSame"]): Difference["isSame"] =>
+  (
+    ours,
+    theirs,
+    words
+  ) => [ours, theirs].every(({ text }) => Number(text) > farthest) || isSame(ours, theirs, words)
 
 export const all: ReadonlyArray<Difference> = [
   {
@@ -217,11 +218,10 @@ export const all: ReadonlyArray<Difference> = [
     names: ["zscan"],
     why: "each server has its own cursors: the whole scan is compared, each member once",
     isSame: found(pairsOf),
-    witness: [["ZADD", "z", ...manyKeys.slice(1).flatMap((name) => ["0", name])], [
-      "ZSCAN",
-      "z",
-      "0"
-    ]]
+    witness: [
+      ["ZADD", "z", ...manyKeys.slice(1).flatMap((name) => ["0", name])],
+      ["ZSCAN", "z", "0"]
+    ]
   },
   {
     names: ["zunion", "zinter"],

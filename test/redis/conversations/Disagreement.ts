@@ -2,8 +2,8 @@
  * Describes a conversation on which the two servers disagree: the requests as lines for redis-cli,
  * up to the first one with different replies, and these two replies.
  */
-import * as Conversations from "./Conversation.js"
 import type { Conversation, Heard, Words } from "./Conversation.js"
+import * as Conversations from "./Conversation.js"
 import * as Differences from "./Differences.js"
 import type { Pair } from "./RedisPair.js"
 

@@ -1,7 +1,7 @@
 /** The keys and arguments of random requests for geo commands. */
 import { FastCheck as fc } from "effect"
-import { anyKey, float, maybe, options, phrase, some, texts } from "./Grammar.js"
 import type { Phrase, Vocabulary } from "./Grammar.js"
+import { anyKey, float, maybe, options, phrase, some, texts } from "./Grammar.js"
 
 type Text = fc.Arbitrary<string>
 

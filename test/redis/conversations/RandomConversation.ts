@@ -11,6 +11,7 @@ import * as Connection from "./ConnectionCommands.js"
 import type { Conversation, Turn, Words } from "./Conversation.js"
 import * as Data from "./DataCommands.js"
 import * as Expiry from "./ExpiryTimes.js"
+import type { Family, Has, Phrase } from "./Grammar.js"
 import {
   anyKey,
   field,
@@ -23,7 +24,6 @@ import {
   stringKey,
   value
 } from "./Grammar.js"
-import type { Family, Has, Phrase } from "./Grammar.js"
 import * as Publish from "./PublishCommands.js"
 import * as Server from "./ServerCommands.js"
 import * as Transaction from "./TransactionCommands.js"

@@ -1,8 +1,8 @@
 /** The arguments of RESTORE. Its payloads are in encodings that Redis 7.0 reads. */
 import { FastCheck as fc } from "effect"
 import { Container, Type } from "../../../src/kv/rdb/Format.js"
-import { listpack, long, payloadOf, textOf } from "../../kv/rdb/Handmade.js"
 import type { Piece } from "../../kv/rdb/Handmade.js"
+import { listpack, long, payloadOf, textOf } from "../../kv/rdb/Handmade.js"
 import * as Expiry from "./ExpiryTimes.js"
 import { texts } from "./Grammar.js"
 

@@ -8,8 +8,8 @@ import { sha1 } from "../../../src/base/bytes/Sha1.js"
 import { finish } from "../../../src/base/Steps.js"
 import * as LibraryPayload from "../../../src/kv/scripts/LibraryPayload.js"
 import { coroutineExamples, PRELUDE } from "../../kv/lua/Examples.js"
-import { anyKey, phrase, shortValue, texts } from "./Grammar.js"
 import type { Vocabulary } from "./Grammar.js"
+import { anyKey, phrase, shortValue, texts } from "./Grammar.js"
 
 /** Few, so that EVALSHA often finds one. */
 const FREQUENT = [

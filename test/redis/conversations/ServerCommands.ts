@@ -1,7 +1,7 @@
 /** Requests about the server: its users, its settings, and what tools send. */
 import { FastCheck as fc } from "effect"
-import { anyKey as key, maybe, options, phrase, some, texts, value } from "./Grammar.js"
 import type { Family } from "./Grammar.js"
+import { anyKey as key, maybe, options, phrase, some, texts, value } from "./Grammar.js"
 
 const user = texts("default", "Default", "nobody", "")
 

@@ -1,7 +1,7 @@
 /** The keys and arguments of random requests for sets. */
 import { FastCheck as fc } from "effect"
-import { field, MAX, maybe, MIN, phrase, setKey, some, texts } from "./Grammar.js"
 import type { Vocabulary } from "./Grammar.js"
+import { field, MAX, maybe, MIN, phrase, setKey, some, texts } from "./Grammar.js"
 
 const member = fc.oneof(
   { arbitrary: field, weight: 3 },

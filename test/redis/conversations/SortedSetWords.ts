@@ -1,5 +1,6 @@
 /** The keys and arguments of random requests for sorted sets. */
 import { FastCheck as fc } from "effect"
+import type { Phrase, Vocabulary } from "./Grammar.js"
 import {
   float,
   maybe,
@@ -11,7 +12,6 @@ import {
   sortedSetKey,
   texts
 } from "./Grammar.js"
-import type { Phrase, Vocabulary } from "./Grammar.js"
 
 type Text = fc.Arbitrary<string>
 

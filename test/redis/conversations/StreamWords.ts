@@ -3,6 +3,7 @@
  * each server, and no idle time is short enough to pass during a conversation.
  */
 import { FastCheck as fc } from "effect"
+import type { Phrase, Vocabulary } from "./Grammar.js"
 import {
   field,
   MAX,
@@ -14,7 +15,6 @@ import {
   streamKey,
   texts
 } from "./Grammar.js"
-import type { Phrase, Vocabulary } from "./Grammar.js"
 
 const PART_MAX = "18446744073709551615"
 const LAST_ID = `${PART_MAX}-${PART_MAX}`

@@ -3,14 +3,14 @@ import { Effect } from "effect"
 import { describe, expect, it } from "vitest"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/contract/Command.js"
-import { Node } from "../../../src/node/Node.js"
 import type { Before } from "../../../src/node/Node.js"
+import { Node } from "../../../src/node/Node.js"
 import { Sender } from "../../../src/node/requests/Sender.js"
 import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.js"
-import { HeldWrites, Line, PATIENCE_MILLIS } from "../../../src/redis/server/HeldWrites.js"
 import type { Write } from "../../../src/redis/server/HeldWrites.js"
-import { FakeNode } from "../FakeNode.js"
+import { HeldWrites, Line, PATIENCE_MILLIS } from "../../../src/redis/server/HeldWrites.js"
 import type { Call } from "../FakeNode.js"
+import { FakeNode } from "../FakeNode.js"
 
 const encode = (line: string) => Command.encodeCall(Command.words(...line.split(" ")))
 

@@ -68,23 +68,26 @@ const same: ReadonlyArray<ReadonlyArray<Words>> = [
   [["get "], ["client|id"], ["config|get", "save"], ["gets", "a"]],
   // Setting and getting.
   [["GET"], ["GET", "a"], ["GET", "a", "b"], ["SET", "a", "1"], ["GET", "a"], ["get", "A"]],
-  [["SET"], ["SET", "a"], ["SET", "", ""], ["GET", ""], ["SET", "a\u0000", "\u00ff"], [
-    "GET",
-    "a\u0000"
-  ]],
-  [["SET", "a", "1", "XX"], ["SET", "a", "1", "nx"], ["SET", "a", "2", "NX"], [
-    "SET",
-    "a",
-    "3",
-    "XX"
-  ]],
-  [["SET", "a", "1", "GET"], ["SET", "a", "2", "get"], ["GET", "a"], [
-    "SET",
-    "a",
-    "3",
-    "GET",
-    "GET"
-  ]],
+  [
+    ["SET"],
+    ["SET", "a"],
+    ["SET", "", ""],
+    ["GET", ""],
+    ["SET", "a\u0000", "\u00ff"],
+    ["GET", "a\u0000"]
+  ],
+  [
+    ["SET", "a", "1", "XX"],
+    ["SET", "a", "1", "nx"],
+    ["SET", "a", "2", "NX"],
+    ["SET", "a", "3", "XX"]
+  ],
+  [
+    ["SET", "a", "1", "GET"],
+    ["SET", "a", "2", "get"],
+    ["GET", "a"],
+    ["SET", "a", "3", "GET", "GET"]
+  ],
   [["SET", "a", "1", "NX", "GET"], ["SET", "a", "2", "GET", "NX"], ["GET", "a"]],
   [["SET", "a", "1", "XX", "GET"], ["SET", "a", "1"], ["SET", "a", "2", "GET", "XX"], ["GET", "a"]],
   [["SET", "a", "1", "NX", "XX"], ["SET", "a", "1", "XX", "NX"], ["SET", "a", "1", "NX", "NX"]],
@@ -109,11 +112,12 @@ const same: ReadonlyArray<ReadonlyArray<Words>> = [
   [["EXPIRE", "a", "10", "x \r\n"], ["EXPIRE", "a", "10", "x\r\ny"], ["EXPIRE", "a", "10", ""]],
   [["EXPIRE", "a", "10", "x\n\u0000y"]],
   // The encoding of a hash depends on the number of its fields.
-  [["HSET", "a", ...fields(512)], ["OBJECT", "ENCODING", "a"], ["HSET", "a", "x", "y"], [
-    "OBJECT",
-    "ENCODING",
-    "a"
-  ]],
+  [
+    ["HSET", "a", ...fields(512)],
+    ["OBJECT", "ENCODING", "a"],
+    ["HSET", "a", "x", "y"],
+    ["OBJECT", "ENCODING", "a"]
+  ],
   // Redis reads a cursor as a C string.
   [["SCAN", "\u0000"], ["SCAN", "\u0000x"], ["SCAN", "0\u0000x"], ["HSCAN", "a", "\u0000"]],
   [["SCAN", "x\u0000"], ["SCAN", " 0"], ["SCAN", ""]],

@@ -6,8 +6,8 @@ import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { runs } from "../../Long.js"
 import { Dice } from "../../raft/Dice.js"
-import { alone, withBoth } from "../conversations/Conversation.js"
 import type { Words } from "../conversations/Conversation.js"
+import { alone, withBoth } from "../conversations/Conversation.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 
 const ROUNDS = Number(process.env["RAFTCACHE_REDIS_ROUNDS"] ?? runs(4))

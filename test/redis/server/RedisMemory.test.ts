@@ -7,8 +7,8 @@ import { afterAll, assert, beforeAll, beforeEach, describe, expect, it } from "@
 import { Effect, Exit, Scope } from "effect"
 import * as Size from "../../../src/kv/values/Size.js"
 import * as Guarded from "../acl/Guarded.js"
-import * as Conversations from "../conversations/Conversation.js"
 import type { Words } from "../conversations/Conversation.js"
+import * as Conversations from "../conversations/Conversation.js"
 import * as RedisPair from "../conversations/RedisPair.js"
 import { RawClient, request } from "../RawClient.js"
 

@@ -8,8 +8,8 @@ import * as RedisServer from "../../../src/redis/server/Server.js"
 import { UNANSWERED_LIMIT } from "../../../src/redis/server/UnansweredRequests.js"
 import type { FakeNode } from "../FakeNode.js"
 import { serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
 import type { RawClient } from "../RawClient.js"
+import { request } from "../RawClient.js"
 
 const called = (node: FakeNode, count: number) => Effect.promise(() => node.called(count))
 

@@ -7,11 +7,11 @@ import type { Client, Runnable, Server } from "../../../src/redis/commands/Comma
 import * as Commands from "../../../src/redis/commands/Commands.js"
 import { pendingReply } from "../../../src/redis/server/PendingReply.js"
 import * as Requests from "../../../src/redis/server/Request.js"
+import type { Waiting } from "../../../src/redis/server/UnansweredRequests.js"
 import {
   KEPT_LIMIT_BYTES,
   UnansweredRequests
 } from "../../../src/redis/server/UnansweredRequests.js"
-import type { Waiting } from "../../../src/redis/server/UnansweredRequests.js"
 import { WaitingSubscriptions } from "../../../src/redis/state/WaitingSubscriptions.js"
 import * as RespReply from "../../../src/wire/RespReply.js"
 

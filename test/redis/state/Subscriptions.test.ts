@@ -4,8 +4,8 @@ import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
 import * as Subscriptions from "../../../src/redis/state/Subscriptions.js"
-import * as RespReply from "../../../src/wire/RespReply.js"
 import type { WriteReply } from "../../../src/wire/RespReply.js"
+import * as RespReply from "../../../src/wire/RespReply.js"
 import { textOf } from "../../wire/ReplyText.js"
 
 /** A client that has only subscriptions and received messages. */

@@ -146,10 +146,10 @@ describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entr
     copyFileSync(files.crl, crl)
     const { served } = await start({ caFile: files.caFile, crl })
     for (
-      const [pair, left] of [[files.clients.trusted, "revoked"], [
-        files.clients.revoked,
-        "trusted"
-      ]] as const
+      const [pair, left] of [
+        [files.clients.trusted, "revoked"],
+        [files.clients.revoked, "trusted"]
+      ] as const
     ) {
       copyFileSync(files.revoke(pair), crl)
       await expect.poll(served, { timeout: 60_000, interval: 250 }).toBe(left)

@@ -3,10 +3,10 @@
  * times, as by a node that restarts.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
 import type { Layer, Scope } from "effect"
-import { Disk } from "../../../src/service/Disk.js"
+import { Effect } from "effect"
 import type { DiskError } from "../../../src/service/Disk.js"
+import { Disk } from "../../../src/service/Disk.js"
 
 export type DiskSource = Effect.Effect<Layer.Layer<Disk, DiskError>, never, Scope.Scope>
 

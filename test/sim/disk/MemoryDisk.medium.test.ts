@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Either, Option } from "effect"
-import { Disk } from "../../../src/service/Disk.js"
 import type { DiskError } from "../../../src/service/Disk.js"
+import { Disk } from "../../../src/service/Disk.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
 import { contract } from "./DiskContract.js"
 

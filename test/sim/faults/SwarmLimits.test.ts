@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest"
-import { defaultLimits } from "../../../src/raft/Limits.js"
 import type { Limits } from "../../../src/raft/Limits.js"
+import { defaultLimits } from "../../../src/raft/Limits.js"
 import * as Swarm from "../../../src/sim/faults/Swarm.js"
 
 const FEATURES = ["aheadBytes", "leaseIdleTimeouts", "retentionFactor", "tailBytes"] as const

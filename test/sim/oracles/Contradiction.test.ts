@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Contradiction from "../../../src/sim/oracles/Contradiction.js"
 import type { Operation } from "../../../src/sim/oracles/LinearizabilitySearch.js"
-import * as RedisKey from "../../chaos/RedisKey.js"
 import type { Answer, Words } from "../../chaos/RedisKey.js"
+import * as RedisKey from "../../chaos/RedisKey.js"
 
 const operation = (
   id: number,

@@ -77,21 +77,29 @@ describe("a history", () => {
   })
 
   it("is accepted if reads show the state at their index", () => {
-    assert.isUndefined(check([
-      done(1, get, [1, 2], 0, EncodedReply.nil),
-      done(2, set("a"), [3, 8], 4, EncodedReply.ok),
-      done(3, get, [4, 5], 4, bulk("a")),
-      done(4, get, [6, 7], 9, bulk("a"))
-    ], [applied(4, set("a"))]))
+    assert.isUndefined(
+      check(
+        [
+          done(1, get, [1, 2], 0, EncodedReply.nil),
+          done(2, set("a"), [3, 8], 4, EncodedReply.ok),
+          done(3, get, [4, 5], 4, bulk("a")),
+          done(4, get, [6, 7], 9, bulk("a"))
+        ],
+        [applied(4, set("a"))]
+      )
+    )
   })
 
   it("is accepted only if no read shows a key that had expired when the read was called", () => {
     const expiring = write("set", "k1", "a", "px", "100")
     const oracleAt = (calledAtMillis: number) =>
-      check([
-        done(1, expiring, [1, 2], 1, EncodedReply.ok),
-        { ...done(2, get, [3, 4], 1, bulk("a")), calledAtMillis }
-      ], [applied(1, expiring)])?.oracle
+      check(
+        [done(1, expiring, [1, 2], 1, EncodedReply.ok), {
+          ...done(2, get, [3, 4], 1, bulk("a")),
+          calledAtMillis
+        }],
+        [applied(1, expiring)]
+      )?.oracle
     assert.deepStrictEqual([oracleAt(99), oracleAt(100)], [undefined, "no-expired-read"])
   })
 
@@ -127,20 +135,30 @@ describe("a history", () => {
   })
 
   it("is accepted if operations with the same command take effect at different times", () => {
-    assert.isUndefined(check([
-      done(1, flush, [1, 2], 5, EncodedReply.ok),
-      done(2, get, [3, 4], 7, EncodedReply.nil),
-      call(3, flush, [6], { outcome: "unknown" })
-    ], [applied(5, flush), applied(9, flush)]))
+    assert.isUndefined(
+      check(
+        [
+          done(1, flush, [1, 2], 5, EncodedReply.ok),
+          done(2, get, [3, 4], 7, EncodedReply.nil),
+          call(3, flush, [6], { outcome: "unknown" })
+        ],
+        [applied(5, flush), applied(9, flush)]
+      )
+    )
   })
 
   it("is accepted if different commands have the same hash", () => {
     const [one, other] = [set("v050804"), set("v090000")]
-    assert.isUndefined(check([
-      done(1, one, [1, 2], 1, EncodedReply.ok),
-      call(2, other, [3], { outcome: "unknown" }),
-      call(3, one, [4], { outcome: "unknown" })
-    ], [applied(1, one), applied(2, other), applied(3, one)]))
+    assert.isUndefined(
+      check(
+        [
+          done(1, one, [1, 2], 1, EncodedReply.ok),
+          call(2, other, [3], { outcome: "unknown" }),
+          call(3, one, [4], { outcome: "unknown" })
+        ],
+        [applied(1, one), applied(2, other), applied(3, one)]
+      )
+    )
     assert.strictEqual(check([call(1, one, [1])], [applied(1, other)])?.oracle, "exactly-once")
   })
 

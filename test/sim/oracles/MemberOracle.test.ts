@@ -134,10 +134,10 @@ describe("a node", () => {
   it("uses the last configuration in its log, else the initial one", () => {
     equal([violationBy(final), violationBy(joint)], [undefined, "last-configuration"])
     const { configuration } = stateOf({})
-    equal([violationBy(configuration, Log.empty), violationBy(final, Log.empty)], [
-      undefined,
-      "last-configuration"
-    ])
+    equal(
+      [violationBy(configuration, Log.empty), violationBy(final, Log.empty)],
+      [undefined, "last-configuration"]
+    )
   })
 
   it("that joins may have no members yet", () => {

@@ -2,8 +2,8 @@
 import { Redis } from "ioredis"
 import { setTimeout as sleep } from "node:timers/promises"
 import { expect, it } from "vitest"
-import { simulate } from "../../../src/testing/promise/index.js"
 import type { Cluster } from "../../../src/testing/promise/index.js"
+import { simulate } from "../../../src/testing/promise/index.js"
 import { redisAt } from "./Helpers.js"
 
 const sentinelOf = ({ nodes, urlOf }: Cluster): Redis => {

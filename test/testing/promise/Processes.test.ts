@@ -6,8 +6,8 @@ import net from "node:net"
 import timers from "node:timers/promises"
 import { promisify } from "node:util"
 import { connect } from "../../../src/promise/index.js"
-import { ProcessEnded, simulate } from "../../../src/testing/promise/index.js"
 import type { Cluster, Process } from "../../../src/testing/promise/index.js"
+import { ProcessEnded, simulate } from "../../../src/testing/promise/index.js"
 import { failureOf, forever, redisAt } from "./Helpers.js"
 
 const early = { clearTimeout, setImmediate, setInterval, setTimeout, sleep: promisify(setTimeout) }

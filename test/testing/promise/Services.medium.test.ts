@@ -150,10 +150,13 @@ describe("a server", () => {
         await during(() => cluster.disconnect("web")),
         await during(() => cluster.crash("web")),
         await during(async () => {})
-      ]).toEqual([["web", 2], ["web", 3], ["ECONNRESET", 0], ["ECONNRESET", 0], [
-        "ECONNREFUSED",
-        0
-      ]])
+      ]).toEqual([
+        ["web", 2],
+        ["web", 3],
+        ["ECONNRESET", 0],
+        ["ECONNRESET", 0],
+        ["ECONNREFUSED", 0]
+      ])
       await cluster.partition("web")
       expect(await during(async () => setTimeout(cluster.heal, 3_000))).toEqual(["ECONNREFUSED", 3])
     }))

@@ -2,10 +2,10 @@
  * Reads expressions and emits their instructions in the same pass. There is no tree of syntax, so
  * only nesting uses JavaScript's stack, and `nested` bounds that.
  */
-import { Op } from "../Bytecode.js"
 import type { Variable } from "../Bytecode.js"
-import { FunctionBuilder, variableOf } from "./FunctionBuilder.js"
+import { Op } from "../Bytecode.js"
 import type { Expression, Place } from "./FunctionBuilder.js"
+import { FunctionBuilder, variableOf } from "./FunctionBuilder.js"
 import { Lexer } from "./Lexer.js"
 
 /** The deepest nesting of blocks and expressions, as in Lua 5.1. */

@@ -2,8 +2,8 @@
  * The function that is being compiled: its instructions, registers and variables. Registers are a
  * stack, with the locals at the bottom and intermediate results above them.
  */
-import { ALL, Op } from "../Bytecode.js"
 import type { Instruction, Prototype, Variable } from "../Bytecode.js"
+import { ALL, Op } from "../Bytecode.js"
 import type { LuaError } from "../Errors.js"
 import type { Value } from "../Value.js"
 import type { Lexer } from "./Lexer.js"

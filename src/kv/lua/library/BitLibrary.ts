@@ -1,6 +1,6 @@
 /** `bit`, the operations of LuaBitOp on signed integers of 32 bits. */
-import { library } from "../Native.js"
 import type { Arguments, Body } from "../Native.js"
+import { library } from "../Native.js"
 import type { Table } from "../Table.js"
 
 /** 2^52 + 2^51. Adding it rounds a number and leaves the integer in the low bits of the sum. */

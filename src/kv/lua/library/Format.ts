@@ -1,8 +1,8 @@
 /** `string.format`, with the conversions of C's `printf`. */
 import * as Double from "../../../base/bytes/Double.js"
 import { ArgumentError, libraryError } from "../Errors.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Meter } from "../Meter.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Arguments, Body } from "../Native.js"
 import { terminated, toLong, toUnsignedLong } from "./C.js"
 import { TextBuilder } from "./TextBuilder.js"

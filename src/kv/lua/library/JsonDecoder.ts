@@ -3,17 +3,17 @@
  * `strtod`, control characters in strings, and anything after a zero byte.
  */
 import * as Double from "../../../base/bytes/Double.js"
-import { libraryError } from "../Errors.js"
 import type { LuaError } from "../Errors.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
+import { libraryError } from "../Errors.js"
 import type { Meter } from "../Meter.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Task } from "../Native.js"
 import { Table } from "../Table.js"
 import type { Value } from "../Value.js"
-import { NULL } from "./JsonSettings.js"
 import type { JsonSettings } from "./JsonSettings.js"
-import { NESTING_LIMIT, run } from "./Nesting.js"
+import { NULL } from "./JsonSettings.js"
 import type { Nested } from "./Nesting.js"
+import { NESTING_LIMIT, run } from "./Nesting.js"
 import { TextBuilder } from "./TextBuilder.js"
 
 const NUMBER_WORK = 16 * INSTRUCTION_WORK

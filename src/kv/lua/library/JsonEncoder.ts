@@ -1,17 +1,17 @@
 /** `cjson.encode`. Bytes above 127 pass unchanged, and an empty table is an object. */
 import * as Double from "../../../base/bytes/Double.js"
-import { libraryError } from "../Errors.js"
 import type { LuaError } from "../Errors.js"
+import { libraryError } from "../Errors.js"
 import type { Meter } from "../Meter.js"
 import type { Task } from "../Native.js"
 import { Table } from "../Table.js"
-import { typeOf } from "../Value.js"
 import type { Value } from "../Value.js"
+import { typeOf } from "../Value.js"
 import { FLOAT_WORK } from "./Format.js"
-import { NULL } from "./JsonSettings.js"
 import type { JsonSettings } from "./JsonSettings.js"
-import { NESTING_LIMIT, run, shapeOf } from "./Nesting.js"
+import { NULL } from "./JsonSettings.js"
 import type { Nested } from "./Nesting.js"
+import { NESTING_LIMIT, run, shapeOf } from "./Nesting.js"
 import { TextBuilder } from "./TextBuilder.js"
 
 const NEEDS_ESCAPE = /[^ !#-.0-[\]-~\x80-\xff]/g

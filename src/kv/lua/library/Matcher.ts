@@ -4,11 +4,11 @@
  * time, as in C: the limit of work ends them.
  */
 import { libraryError } from "../Errors.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Meter } from "../Meter.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Task } from "../Native.js"
-import { has } from "./Pattern.js"
 import type { ByteSet, Capture, Item, Pattern } from "./Pattern.js"
+import { has } from "./Pattern.js"
 import { CHUNK_BYTES } from "./TextBuilder.js"
 
 /** In place of a position. */

@@ -1,17 +1,17 @@
 /**
  * `cmsgpack`. Like Redis's, it knows neither the binary types of MessagePack nor its extensions.
  */
-import { ArgumentError, libraryError } from "../Errors.js"
 import type { LuaError } from "../Errors.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
+import { ArgumentError, libraryError } from "../Errors.js"
 import type { Meter } from "../Meter.js"
-import { library, VALUES_LIMIT } from "../Native.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Task } from "../Native.js"
+import { library, VALUES_LIMIT } from "../Native.js"
 import { Table } from "../Table.js"
 import type { Value } from "../Value.js"
 import * as C from "./C.js"
-import { NESTING_LIMIT, run, shapeOf } from "./Nesting.js"
 import type { Nested } from "./Nesting.js"
+import { NESTING_LIMIT, run, shapeOf } from "./Nesting.js"
 import { TextBuilder } from "./TextBuilder.js"
 
 /** A table inside this many others is packed as nil, which also ends cycles. */

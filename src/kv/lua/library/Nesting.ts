@@ -3,8 +3,8 @@
  * A codec has a generator for each value. It yields the generator of a nested value, and receives
  * that one's result.
  */
-import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Meter } from "../Meter.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Task } from "../Native.js"
 import type { Table } from "../Table.js"
 import type { Value } from "../Value.js"

@@ -4,8 +4,8 @@
  * too.
  */
 import { libraryError } from "../Errors.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Meter } from "../Meter.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import { terminated } from "./C.js"
 
 /** The longest pattern. It also limits how deep a match can backtrack. */

@@ -1,9 +1,9 @@
 /** `struct`, which converts between values and the bytes of C's structures, as on x86-64. */
 import { ArgumentError, libraryError } from "../Errors.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Meter } from "../Meter.js"
-import { library } from "../Native.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Arguments } from "../Native.js"
+import { library } from "../Native.js"
 import { toNumber } from "../Numbers.js"
 import type { Table } from "../Table.js"
 import type { Value } from "../Value.js"

@@ -2,14 +2,14 @@
 import type { Context } from "../Context.js"
 import { libraryError } from "../Errors.js"
 import { apply, isLess, isPlainlyLess } from "../Metamethods.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Meter } from "../Meter.js"
-import { library } from "../Native.js"
+import { INSTRUCTION_WORK } from "../Meter.js"
 import type { Results, Task } from "../Native.js"
+import { library } from "../Native.js"
 import { toText } from "../Numbers.js"
 import type { Table } from "../Table.js"
-import { isTruthy, typeOf } from "../Value.js"
 import type { LuaFunction, Value } from "../Value.js"
+import { isTruthy, typeOf } from "../Value.js"
 import { TextBuilder } from "./TextBuilder.js"
 
 /**

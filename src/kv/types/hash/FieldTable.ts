@@ -4,12 +4,12 @@
  * together in a `FieldList`. The expiration times are also kept separately (FieldExpiries.ts), so
  * that expired fields are found and counted without visiting the other fields.
  */
-import { HashOrderedMap, placeOf } from "../../values/HashOrderedMap.js"
 import type { Page, Placed } from "../../values/HashOrderedMap.js"
+import { HashOrderedMap, placeOf } from "../../values/HashOrderedMap.js"
 import { FieldExpiries } from "./FieldExpiries.js"
 import { FieldList } from "./FieldList.js"
-import { NEVER } from "./FieldValue.js"
 import * as FieldValue from "./FieldValue.js"
+import { NEVER } from "./FieldValue.js"
 
 type Fields = HashOrderedMap<FieldValue.FieldValue, string, FieldList>
 

@@ -12,10 +12,10 @@
  * | `OWNED`    | consumer, id | nothing: it is an index on `PENDING` |
  */
 import type { Tree } from "../../values/Tree.js"
-import * as StreamId from "./StreamId.js"
 import type { Id } from "./StreamId.js"
-import { Span, Writer } from "./Tuples.js"
+import * as StreamId from "./StreamId.js"
 import type { Reader } from "./Tuples.js"
+import { Span, Writer } from "./Tuples.js"
 
 const PROGRESS = 0n
 const CONSUMER = 1n

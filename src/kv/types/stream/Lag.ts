@@ -4,11 +4,11 @@
  * which derives both from counters and gives up where deleted entries make them unreliable.
  */
 import * as Levels from "../../../contract/Levels.js"
-import { UNKNOWN } from "./Group.js"
 import type { Progress } from "./Group.js"
+import { UNKNOWN } from "./Group.js"
 import type { History, Stream } from "./Stream.js"
-import * as StreamId from "./StreamId.js"
 import type { Id } from "./StreamId.js"
+import * as StreamId from "./StreamId.js"
 
 /** Valid until the entries of the stream change. */
 export class Lag {

@@ -7,8 +7,8 @@ import { copyBytes } from "../../values/Leaf.js"
 import * as SnapshotKind from "../../values/SnapshotKind.js"
 import { treeType, TreeValue } from "../../values/TreeType.js"
 import { Group } from "./Group.js"
-import * as StreamId from "./StreamId.js"
 import type { Id } from "./StreamId.js"
+import * as StreamId from "./StreamId.js"
 import { Reader, Span, Writer } from "./Tuples.js"
 
 /** What a stream remembers of entries that it may no longer have. */

@@ -6,8 +6,8 @@
 import { allocate, copyBytes } from "../../values/Leaf.js"
 import type { Tree } from "../../values/Tree.js"
 import { workOf } from "../../values/TreeType.js"
-import * as StreamId from "./StreamId.js"
 import type { Id } from "./StreamId.js"
+import * as StreamId from "./StreamId.js"
 
 /** The longest name of a group or a consumer. Each pending entry repeats both names. */
 export const NAME_LIMIT_BYTES = 1024

@@ -3,8 +3,8 @@
  * order of the set: its items are a score and then a member, and sort as bytes. `members` finds the
  * score of a member.
  */
-import { allocate, compareBytes, copyBytes, partOf } from "../../values/Leaf.js"
 import type { ItemTest } from "../../values/Leaf.js"
+import { allocate, compareBytes, copyBytes, partOf } from "../../values/Leaf.js"
 import { Members, PLACE_BYTES } from "../../values/Members.js"
 import { SORTED_SET } from "../../values/SnapshotKind.js"
 import type { Tree } from "../../values/Tree.js"

@@ -3,8 +3,8 @@
  * that show how many messages to each node arrived or were lost.
  */
 import * as Layout from "./Layout.js"
-import * as Pens from "./Pen.js"
 import type { Pen } from "./Pen.js"
+import * as Pens from "./Pen.js"
 import type { Message } from "./RunSpans.js"
 import * as Spans from "./Spans.js"
 import type { View } from "./View.js"

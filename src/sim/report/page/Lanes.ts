@@ -5,11 +5,11 @@
 import * as Colours from "./Colours.js"
 import * as Descriptions from "./Descriptions.js"
 import * as Layout from "./Layout.js"
-import * as Pens from "./Pen.js"
 import type { Pen } from "./Pen.js"
+import * as Pens from "./Pen.js"
 import type { LogLength, NodeStatus, Valued } from "./RunSpans.js"
-import * as Spans from "./Spans.js"
 import type { Span } from "./Spans.js"
+import * as Spans from "./Spans.js"
 import type { View } from "./View.js"
 
 /** The opacity of committed entries, and of uncommitted ones. */

@@ -4,8 +4,8 @@
  */
 import type { Role } from "../../../raft/State.js"
 import type { NodeState, TraceEvent } from "../../engine/Trace.js"
-import * as Spans from "./Spans.js"
 import type { Span } from "./Spans.js"
+import * as Spans from "./Spans.js"
 
 export type Event<Tag extends TraceEvent["_tag"]> = Extract<TraceEvent, { readonly _tag: Tag }>
 

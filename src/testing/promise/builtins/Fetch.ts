@@ -4,8 +4,8 @@
  */
 import { randomUUID } from "node:crypto"
 import http from "node:http"
-import { pipeline } from "node:stream"
 import type { Duplex, Readable } from "node:stream"
+import { pipeline } from "node:stream"
 import zlib from "node:zlib"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"

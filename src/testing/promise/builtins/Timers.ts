@@ -7,8 +7,8 @@ import { NEVER_MILLIS } from "../../RealWaits.js"
 import type { Cancel, SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 import * as Assumptions from "./Assumptions.js"
-import * as NodeInternals from "./NodeInternals.js"
 import type { Callback } from "./NodeInternals.js"
+import * as NodeInternals from "./NodeInternals.js"
 import type { Route } from "./Routing.js"
 
 type Start = (work: () => void, hasRef: () => boolean) => Cancel

@@ -4,8 +4,8 @@
  * calls that function as the tag of an empty template. Unlike a call with parentheses, that also
  * fits after `new`, and unlike a property, it gives an imported function no `this`.
  */
-import { parse, tokenizer } from "acorn"
 import type * as Ast from "acorn"
+import { parse, tokenizer } from "acorn"
 import { analyze } from "eslint-scope"
 import type { Edit } from "./Source.js"
 import { LINK, OPTIONS, scan } from "./Syntax.js"

@@ -6,8 +6,8 @@ import { delimiter, dirname, resolve } from "node:path"
 import * as Assumptions from "../builtins/Assumptions.js"
 import { realProcess } from "../Turns.js"
 import type { Compiler } from "./Compiler.js"
-import { isBuiltin, pathOf } from "./Resolver.js"
 import type { Found } from "./Resolver.js"
+import { isBuiltin, pathOf } from "./Resolver.js"
 
 type Module = NodeJS.Module
 

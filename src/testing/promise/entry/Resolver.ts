@@ -4,8 +4,8 @@ import { existsSync, readFileSync, realpathSync, statSync } from "node:fs"
 import { dirname, isAbsolute, join, resolve, sep } from "node:path"
 import { fileURLToPath, pathToFileURL } from "node:url"
 import { realProcess } from "../Turns.js"
-import { isTyped } from "./Esbuild.js"
 import type { Esbuild, Kind } from "./Esbuild.js"
+import { isTyped } from "./Esbuild.js"
 
 /** Not those of Jest, which resolves by its own rules. */
 export const { createRequire: nodeRequire, isBuiltin } = realProcess.getBuiltinModule("node:module")

@@ -2,8 +2,8 @@
  * Rewrites the syntax of modules, so that a file can run as a function. Every line keeps its
  * number, and nothing is renamed. ModuleSyntax.ts has the declarations of ES modules.
  */
-import { parse } from "acorn"
 import type * as Ast from "acorn"
+import { parse } from "acorn"
 import { ancestor } from "acorn-walk"
 import type { Edit } from "./Source.js"
 

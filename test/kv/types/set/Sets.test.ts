@@ -3,8 +3,8 @@ import { describe, expect, it } from "@effect/vitest"
 import { INTSET_LIMIT } from "../../../../src/kv/types/set/Sets.js"
 import { placeOf } from "../../../../src/kv/values/HashOrderedMap.js"
 import { many, readInSteps, workOf } from "../Reading.js"
-import { last, Replica } from "../Replica.js"
 import type { Shown } from "../Replica.js"
+import { last, Replica } from "../Replica.js"
 
 const multiples = (factor: number) => many(6_000 / factor, (at) => `m${factor * at}`)
 const [one, two, three] = [multiples(1), multiples(2), multiples(3)]

@@ -18,8 +18,8 @@ import {
   NAMED_LIMIT
 } from "../../../../src/kv/types/stream/commands/StreamAccess.js"
 import { NAME_LIMIT_BYTES } from "../../../../src/kv/types/stream/Tuples.js"
-import { last, Replica } from "../Replica.js"
 import type { Shown, Step } from "../Replica.js"
+import { last, Replica } from "../Replica.js"
 
 const PART_MAX = "18446744073709551615"
 const KEY = Key.fromBytes(Latin1.encode("x"))

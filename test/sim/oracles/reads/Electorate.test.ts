@@ -7,14 +7,17 @@ import * as Electorate from "../../../../src/sim/oracles/reads/Electorate.js"
 const TIMEOUT_TICKS = 10
 
 const boot = (id: string, recovered: Partial<State.Recovered> = {}): State.State =>
-  State.boot({
-    id,
-    bootstrap: { ...Configurations.none, voters: ["n1", "n2", "n3"] },
-    electionTimeoutTicks: TIMEOUT_TICKS,
-    heartbeatTicks: 2,
-    seed: 1,
-    limits: State.defaultLimits
-  }, { ...State.nothing, ...recovered })
+  State.boot(
+    {
+      id,
+      bootstrap: { ...Configurations.none, voters: ["n1", "n2", "n3"] },
+      electionTimeoutTicks: TIMEOUT_TICKS,
+      heartbeatTicks: 2,
+      seed: 1,
+      limits: State.defaultLimits
+    },
+    { ...State.nothing, ...recovered }
+  )
 
 describe("a voter", () => {
   it("is free from the tick at which its promise ends, also between its turns", () => {

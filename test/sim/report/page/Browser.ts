@@ -35,17 +35,22 @@ export interface Page {
 
 /** Fails if something is drawn in a colour that the style sheet does not define. */
 const makePen = (written: Array<string>) =>
-  new Proxy<Record<string, unknown>>({}, {
-    get: (_, name) => {
-      if (name === "measureText") return (text: string) => ({ width: 6 * text.length })
-      if (name === "fillText") return (text: string) => void written.push(text)
-      return () => undefined
-    },
-    set: (_, name, value) => {
-      if (String(name).endsWith("Style")) assert.match(value, /^(#\w+|rgb\(.+\)|hsl\(.+%.+%.+\))$/)
-      return true
+  new Proxy<Record<string, unknown>>(
+    {},
+    {
+      get: (_, name) => {
+        if (name === "measureText") return (text: string) => ({ width: 6 * text.length })
+        if (name === "fillText") return (text: string) => void written.push(text)
+        return () => undefined
+      },
+      set: (_, name, value) => {
+        if (String(name).endsWith("Style")) {
+          assert.match(value, /^(#\w+|rgb\(.+\)|hsl\(.+%.+%.+\))$/)
+        }
+        return true
+      }
     }
-  })
+  )
 
 /** Reports the size of an element once, as a browser does at first. */
 class ResizeObserver {

@@ -9,6 +9,7 @@ import type { Words } from "../../../../contract/Command.js"
 import * as Levels from "../../../../contract/Levels.js"
 import { tooLong } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
+import type { Context, DataCommand } from "../../../commands/DataCommand.js"
 import {
   bulkOrNil,
   entriesOf,
@@ -16,13 +17,12 @@ import {
   quotableAtEnd,
   READS_AND_CHANGES
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand } from "../../../commands/DataCommand.js"
 import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
 import { NEVER } from "../FieldValue.js"
 import type { Hash } from "../Hash.js"
 import { hashes } from "../Hashes.js"
-import { changeEach, firstField, momentOf, NO_COUNT } from "./FieldExpiryCommands.js"
 import type { FieldEvent } from "./FieldExpiryCommands.js"
+import { changeEach, firstField, momentOf, NO_COUNT } from "./FieldExpiryCommands.js"
 import { toHash } from "./HashCommands.js"
 import { fieldAt, fieldOf } from "./HashReads.js"
 

@@ -5,12 +5,13 @@
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as LongDouble from "../../../../base/bytes/LongDouble.js"
-import { inParts } from "../../../../base/Steps.js"
 import type { Steps } from "../../../../base/Steps.js"
+import { inParts } from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import { keyAt, wrongArity } from "../../../../contract/Words.js"
-import { ofSum } from "../../../commands/CommandCost.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
+import { ofSum } from "../../../commands/CommandCost.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   access,
   bulkOrNil,
@@ -25,7 +26,6 @@ import {
   UNCERTAIN,
   UNORDERED
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { peek } from "../../../commands/Items.js"
 import type { Hash } from "../Hash.js"
 import { hashes } from "../Hashes.js"

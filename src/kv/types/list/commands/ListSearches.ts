@@ -3,13 +3,13 @@
  * in steps (base/Steps.ts).
  */
 import * as Integer from "../../../../base/bytes/Integer.js"
-import { STEP_BYTES } from "../../../../base/Steps.js"
 import type { Steps } from "../../../../base/Steps.js"
+import { STEP_BYTES } from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
 import type { Tree } from "../../../values/Tree.js"
 import { lists } from "../Lists.js"

@@ -3,16 +3,16 @@
  * set (values/Members.ts), so the trees are combined as they are. The sets are read one after the
  * other, in steps (base/Steps.ts), and only the result is kept in memory.
  */
-import * as Steps from "../../../../base/Steps.js"
 import type { StepsTo } from "../../../../base/Steps.js"
+import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import * as Key from "../../../../contract/Key.js"
 import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
-import { ofKey } from "../../../commands/CommandCost.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import { erase, lookUp, ofLimit, SYNTAX_ERROR, WRONG_TYPE } from "../../../commands/DataCommand.js"
+import { ofKey } from "../../../commands/CommandCost.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
+import { erase, lookUp, ofLimit, SYNTAX_ERROR, WRONG_TYPE } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"

@@ -9,6 +9,7 @@ import type { Key } from "../../../../contract/Key.js"
 import * as Levels from "../../../../contract/Levels.js"
 import { keyAt } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   access,
   collectionIn,
@@ -20,7 +21,6 @@ import {
   UNCERTAIN,
   UNORDERED
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"

@@ -4,12 +4,13 @@ import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { matches, quotable } from "../../../../contract/Words.js"
-import { SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
+import { SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Database } from "../../../store/Database.js"
 import type { Entry } from "../Stream.js"
-import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
+import * as StreamId from "../StreamId.js"
+import type { Found } from "./GroupAccess.js"
 import {
   changeGroup,
   changeGroupForEach,
@@ -20,7 +21,6 @@ import {
   lookUpGroup,
   see
 } from "./GroupAccess.js"
-import type { Found } from "./GroupAccess.js"
 import {
   boundOf,
   countOf,

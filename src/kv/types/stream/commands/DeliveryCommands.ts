@@ -6,14 +6,15 @@ import type { Key } from "../../../../contract/Key.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
-import { READS_VALUE } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
+import { READS_VALUE } from "../../../commands/DataCommand.js"
 import type { Waits } from "../../../commands/Wait.js"
 import type { Database } from "../../../store/Database.js"
 import { Lag } from "../Lag.js"
 import type { Entry } from "../Stream.js"
-import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
+import * as StreamId from "../StreamId.js"
+import type { Found } from "./GroupAccess.js"
 import {
   changeGroup,
   changeGroupForEach,
@@ -22,9 +23,8 @@ import {
   noKeyOrGroup,
   see
 } from "./GroupAccess.js"
-import type { Found } from "./GroupAccess.js"
-import { parser } from "./ReadRequest.js"
 import type { ReadRequest, Source } from "./ReadRequest.js"
+import { parser } from "./ReadRequest.js"
 import {
   fail,
   idsOf,

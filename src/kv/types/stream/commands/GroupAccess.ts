@@ -8,8 +8,8 @@ import type { CommandCost } from "../../../commands/CommandCost.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import type { Database } from "../../../store/Database.js"
 import type { Group } from "../Group.js"
-import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"
+import { streams } from "../Stream.js"
 import { changeEach, costAt, lookUpStream, NAME_TOO_LONG, nameOf } from "./StreamAccess.js"
 
 const quoted = (text: string): string => `'${quotable(Latin1.encode(text), text.length)}'`

@@ -4,15 +4,15 @@ import type { Steps } from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
-import { NOT_AN_INTEGER, subcommandSyntaxError } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
+import { NOT_AN_INTEGER, subcommandSyntaxError } from "../../../commands/DataCommand.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { Database } from "../../../store/Database.js"
 import { UNKNOWN } from "../Group.js"
 import { streams } from "../Stream.js"
 import * as StreamId from "../StreamId.js"
-import { changeGroup, groupCostAt, noGroup, see } from "./GroupAccess.js"
 import type { Found } from "./GroupAccess.js"
+import { changeGroup, groupCostAt, noGroup, see } from "./GroupAccess.js"
 import {
   accessStream,
   CHANGED_AT_ONCE,

@@ -3,12 +3,13 @@ import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import { matches } from "../../../../contract/Words.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
+import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { Group, Pending } from "../Group.js"
 import type { Span } from "../Tuples.js"
 import { groupCostAt, idleSince, lookUpGroup } from "./GroupAccess.js"
+import type { Interval } from "./StreamAccess.js"
 import {
   countOf,
   fail,
@@ -20,7 +21,6 @@ import {
   replyId,
   timed
 } from "./StreamAccess.js"
-import type { Interval } from "./StreamAccess.js"
 
 interface Filter extends Interval {
   readonly idleMillis: number

@@ -3,11 +3,11 @@ import type { Words } from "../../../../contract/Command.js"
 import type { Key } from "../../../../contract/Key.js"
 import * as Levels from "../../../../contract/Levels.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
-import { NOT_AN_INTEGER, quotableAtEnd, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
+import { NOT_AN_INTEGER, quotableAtEnd, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import { timeoutOfMillis } from "../../../commands/Wait.js"
-import * as StreamId from "../StreamId.js"
 import type { Id } from "../StreamId.js"
+import * as StreamId from "../StreamId.js"
 import {
   countOf,
   INVALID_ID,

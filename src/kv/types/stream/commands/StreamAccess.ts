@@ -7,6 +7,7 @@ import type { Key } from "../../../../contract/Key.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
+import type { Context, Run } from "../../../commands/DataCommand.js"
 import {
   access,
   collectionIn,
@@ -15,14 +16,13 @@ import {
   ofLimit,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
-import type { Context, Run } from "../../../commands/DataCommand.js"
 import type { Database } from "../../../store/Database.js"
-import { streams } from "../Stream.js"
 import type { Entry, Stream } from "../Stream.js"
-import * as StreamId from "../StreamId.js"
+import { streams } from "../Stream.js"
 import type { Id } from "../StreamId.js"
-import { NAME_LIMIT_BYTES } from "../Tuples.js"
+import * as StreamId from "../StreamId.js"
 import type { Span } from "../Tuples.js"
+import { NAME_LIMIT_BYTES } from "../Tuples.js"
 
 export const INVALID_ID = "ERR Invalid stream ID specified as stream command argument"
 export const NO_SUCH_KEY = "ERR no such key"
@@ -114,24 +114,26 @@ export const lookUpStream = (context: Context, key: Key): Stream | undefined | s
   collectionIn(context, streams, lookUp(context, key))
 
 /** The cost of a command on the stream at `keyIndex`; 0 if there is none. */
-export const costAt = (
-  keyIndex: number,
-  cost: (stream: Stream, words: Words, store: Database) => number
-): CommandCost =>
-(words, store) => {
-  const stream = peek(store, keyAt(words, keyIndex))
-  return typeof stream === "object" ? cost(stream, words, store) : 0
-}
+export const costAt =
+  (
+    keyIndex: number,
+    cost: (stream: Stream, words: Words, store: Database) => number
+  ): CommandCost =>
+  (words, store) => {
+    const stream = peek(store, keyAt(words, keyIndex))
+    return typeof stream === "object" ? cost(stream, words, store) : 0
+  }
 
 /** A command that parses its arguments first, and replies the error that `parse` returns. */
-export const parsed = <A extends object>(
-  parse: (words: Words, context: Context) => A | string,
-  run: (request: A, context: Context, words: Words) => Steps.Steps | void
-): Run =>
-(words, context) => {
-  const request = parse(words, context)
-  return typeof request === "string" ? fail(context, request) : run(request, context, words)
-}
+export const parsed =
+  <A extends object>(
+    parse: (words: Words, context: Context) => A | string,
+    run: (request: A, context: Context, words: Words) => Steps.Steps | void
+  ): Run =>
+  (words, context) => {
+    const request = parse(words, context)
+    return typeof request === "string" ? fail(context, request) : run(request, context, words)
+  }
 
 /** Number of entries that a write changes in one step, which takes some milliseconds. */
 export const CHANGED_AT_ONCE = 256

@@ -4,12 +4,12 @@ import type { Steps } from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { Context } from "../../../commands/DataCommand.js"
-import { streams } from "../Stream.js"
+import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
 import type { History, Stream } from "../Stream.js"
-import * as StreamId from "../StreamId.js"
+import { streams } from "../Stream.js"
 import type { Id } from "../StreamId.js"
+import * as StreamId from "../StreamId.js"
 import {
   accessStream,
   changeEach,

@@ -5,11 +5,12 @@
 import * as Bits from "../../../../base/bytes/Bits.js"
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Steps from "../../../../base/Steps.js"
-import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
 import type { Words } from "../../../../contract/Command.js"
+import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
+import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   entriesOf,
   erase,
@@ -21,7 +22,6 @@ import {
   SYNTAX_ERROR,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Growth from "../../../commands/Growth.js"
 import {
   accessOfFields,

@@ -2,10 +2,11 @@
 import * as Integer from "../../../../base/bytes/Integer.js"
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import * as Steps from "../../../../base/Steps.js"
-import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
 import type { Words } from "../../../../contract/Command.js"
+import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
+import type { Run } from "../../../commands/DataCommand.js"
 import {
   lookUp,
   NOT_AN_INTEGER,
@@ -15,7 +16,6 @@ import {
   SYNTAX_ERROR,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
-import type { Run } from "../../../commands/DataCommand.js"
 import type { Span } from "../../../store/Undo.js"
 import { isNoString, lengthOf, readInSteps, REDIS_LIMIT_BYTES, stringIn } from "./StringAccess.js"
 

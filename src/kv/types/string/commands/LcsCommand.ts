@@ -8,8 +8,8 @@ import type { Words } from "../../../../contract/Command.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import type * as CommandCost from "../../../commands/CommandCost.js"
-import { entriesOf, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import type { DataCommand, Run } from "../../../commands/DataCommand.js"
+import { entriesOf, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
 import { readString } from "./StringAccess.js"
 
 /**

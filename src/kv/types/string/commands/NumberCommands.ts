@@ -8,6 +8,7 @@ import * as LongDouble from "../../../../base/bytes/LongDouble.js"
 import type { Key } from "../../../../contract/Key.js"
 import { keyAt } from "../../../../contract/Words.js"
 import { ofSum } from "../../../commands/CommandCost.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   entriesOf,
   INFINITE,
@@ -16,7 +17,6 @@ import {
   OVERFLOW,
   READS_AND_CHANGES
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { peek, stringAt } from "./StringAccess.js"
 
 const increment = (context: Context, key: Key, by: Integer.Integer): void => {

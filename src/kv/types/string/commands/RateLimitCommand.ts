@@ -5,6 +5,7 @@
  */
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
+import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   entriesOf,
   erase,
@@ -12,7 +13,6 @@ import {
   READS_AND_CHANGES,
   SYNTAX_ERROR
 } from "../../../commands/DataCommand.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
 import { stringAt } from "./StringAccess.js"
 
 const FEATURE_LEVEL = 6

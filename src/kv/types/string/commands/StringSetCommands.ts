@@ -10,6 +10,7 @@ import type { Key } from "../../../../contract/Key.js"
 import * as Levels from "../../../../contract/Levels.js"
 import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
 import * as CommandCost from "../../../commands/CommandCost.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   access,
   bulkOrNil,
@@ -22,7 +23,6 @@ import {
   SYNTAX_ERROR,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
 import { andThen } from "../../../commands/Items.js"
 import { isString } from "../../Types.js"

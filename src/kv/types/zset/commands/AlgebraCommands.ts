@@ -8,6 +8,7 @@ import type { Words } from "../../../../contract/Command.js"
 import { indexesOf } from "../../../../contract/KeyPositions.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
 import type { CommandCost } from "../../../commands/CommandCost.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   lookUp,
   NOT_AN_INTEGER,
@@ -16,14 +17,13 @@ import {
   SYNTAX_ERROR,
   WRONG_TYPE
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import { onFrozen } from "../../../commands/FrozenSteps.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import type { KeyRecord } from "../../../store/KeyRecord.js"
-import { MemberSet } from "../../../values/Members.js"
 import type { Members } from "../../../values/Members.js"
+import { MemberSet } from "../../../values/Members.js"
 import { scoreIn, SortedSet } from "../SortedSet.js"
 import * as Access from "./SortedSetAccess.js"
 import { MEMBER_BYTES, read, write } from "./SortedSetAccess.js"

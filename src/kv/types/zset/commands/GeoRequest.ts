@@ -13,8 +13,8 @@ import {
   SYNTAX_ERROR
 } from "../../../commands/DataCommand.js"
 import type { Shape } from "../GeoArea.js"
-import * as Geohash from "../Geohash.js"
 import type { Position } from "../Geohash.js"
+import * as Geohash from "../Geohash.js"
 import type { SortedSet } from "../SortedSet.js"
 import { scoreOf } from "./SortedSetAccess.js"
 

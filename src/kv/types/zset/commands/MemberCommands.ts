@@ -6,6 +6,7 @@ import * as Steps from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import * as Levels from "../../../../contract/Levels.js"
 import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   LOOKS,
   NOT_A_FLOAT,
@@ -13,7 +14,6 @@ import {
   SYNTAX_ERROR,
   UNCERTAIN
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Items from "../../../commands/Items.js"
 import * as MemberReads from "../../../commands/MemberReads.js"
 import * as Sampling from "../../../commands/Sampling.js"

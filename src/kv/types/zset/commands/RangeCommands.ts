@@ -7,6 +7,7 @@ import type { Steps } from "../../../../base/Steps.js"
 import type { Words } from "../../../../contract/Command.js"
 import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import {
   collectionIn,
   lookUp,
@@ -16,13 +17,12 @@ import {
   READS_VALUE,
   SYNTAX_ERROR
 } from "../../../commands/DataCommand.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import * as LargeWrites from "../../../commands/LargeWrites.js"
 import { sortedSets } from "../SortedSet.js"
-import * as Intervals from "./Intervals.js"
 import type { By, Interval } from "./Intervals.js"
+import * as Intervals from "./Intervals.js"
 import * as Access from "./SortedSetAccess.js"
 import { read, write } from "./SortedSetAccess.js"
 

@@ -10,14 +10,14 @@ import type { Key } from "../../../../contract/Key.js"
 import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.js"
 import type { Reply } from "../../../../contract/replies/Reply.js"
 import { keyAt } from "../../../../contract/Words.js"
-import { entriesOf, erase, ofLimit } from "../../../commands/DataCommand.js"
 import type { Context, Run } from "../../../commands/DataCommand.js"
+import { entriesOf, erase, ofLimit } from "../../../commands/DataCommand.js"
 import * as Growth from "../../../commands/Growth.js"
 import * as Items from "../../../commands/Items.js"
 import type { Database } from "../../../store/Database.js"
 import { sizeOfTrees } from "../../../values/TreeType.js"
-import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
 import type { SortedSet } from "../SortedSet.js"
+import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
 
 export const { read, write } = entriesOf("sorted-set")
 

@@ -10,8 +10,8 @@ import * as Layout from "../../../../../src/kv/memory/Layout.js"
 import * as Expiry from "../../../../../src/kv/store/Expiry.js"
 import type { Hash } from "../../../../../src/kv/types/hash/Hash.js"
 import { runs } from "../../../../Long.js"
-import { last, Replica } from "../../Replica.js"
 import type { Shown, Step } from "../../Replica.js"
+import { last, Replica } from "../../Replica.js"
 
 /** A time in seconds and in milliseconds. */
 const NOW = 1_000_000
@@ -23,31 +23,41 @@ const MISCOUNTED = "ERR The `numfields` parameter must match the number of argum
 
 describe("HEXPIRE and its variants", () => {
   it.each<readonly [string, ReadonlyArray<Step>, Shown]>([
-    ["1 for a field that gets a TTL, and -2 for an absent one", [
-      "hexpire h 5 fields 2 f x"
-    ], [1, -2]],
+    [
+      "1 for a field that gets a TTL, and -2 for an absent one",
+      ["hexpire h 5 fields 2 f x"],
+      [1, -2]
+    ],
     ["-2 for each field of an absent key", ["hexpire k 5 fields 2 f g"], [-2, -2]],
     ["2 for a field that they delete, as its time is past", ["hexpireat h 1000 fields 1 f"], [2]],
     ["2 for the duration 0", ["hpexpire h 0 fields 1 f"], [2]],
     ["-2 for a field that was just deleted", ["hexpire h 0 fields 2 f f"], [2, -2]],
-    ["0 for NX if there is a TTL", ["hexpire h 5 fields 1 f", "hexpire h 9 nx fields 2 f g"], [
-      0,
-      1
-    ]],
-    ["0 for XX if there is none", ["hexpire h 5 fields 1 f", "hexpire h 9 xx fields 2 f g"], [
-      1,
-      0
-    ]],
-    ["0 for GT if the TTL is as long", ["hexpire h 5 fields 1 f", "hexpire h 5 gt fields 1 f"], [
-      0
-    ]],
-    ["1 for GT if the TTL is shorter", ["hexpire h 5 fields 1 f", "hexpire h 6 GT FIELDS 1 f"], [
-      1
-    ]],
+    [
+      "0 for NX if there is a TTL",
+      ["hexpire h 5 fields 1 f", "hexpire h 9 nx fields 2 f g"],
+      [0, 1]
+    ],
+    [
+      "0 for XX if there is none",
+      ["hexpire h 5 fields 1 f", "hexpire h 9 xx fields 2 f g"],
+      [1, 0]
+    ],
+    [
+      "0 for GT if the TTL is as long",
+      ["hexpire h 5 fields 1 f", "hexpire h 5 gt fields 1 f"],
+      [0]
+    ],
+    [
+      "1 for GT if the TTL is shorter",
+      ["hexpire h 5 fields 1 f", "hexpire h 6 GT FIELDS 1 f"],
+      [1]
+    ],
     ["0 for GT if there is no TTL", ["hexpire h 5 gt fields 1 f"], [0]],
-    ["0 for LT if the TTL is as short", ["hexpire h 5 fields 1 f", "hexpire h 5 lt fields 1 f"], [
-      0
-    ]],
+    [
+      "0 for LT if the TTL is as short",
+      ["hexpire h 5 fields 1 f", "hexpire h 5 lt fields 1 f"],
+      [0]
+    ],
     ["1 for LT if there is no TTL", ["hexpire h 5 lt fields 1 f"], [1]],
     ["0 for a past time whose condition is not met", ["hpexpire h 0 xx fields 1 f"], [0]],
     [
