@@ -67,23 +67,19 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
       onSome: (text) => Either.map(codec.decode(key, text), Option.some)
     })
   const getOrSetCall = (key: string, given: Partial<GetOrSet.GetOrSetOptions<A>> | undefined) =>
-    Either.flatMap(
-      nameOf(key),
-      (name) =>
-        Either.flatMap(
-          CallOptions.check(given, CallOptions.getOrSet),
-          (own) =>
-            GetOrSet.callOf(name, {
-              ttl: own.ttl ?? ttl ?? Infinity,
-              staleFor: own.staleFor,
-              maxWait: own.maxWait
-            }, {
-              encode: (value) => encode(name, value),
-              decode: (text) => codec.decode(key, text),
-              isOlder: codec.isOlder
-            })
-        )
-    )
+    Either.gen(function*() {
+      const name = yield* nameOf(key)
+      const own = yield* CallOptions.check(given, CallOptions.getOrSet)
+      return yield* GetOrSet.callOf(
+        name,
+        { ttl: own.ttl ?? ttl ?? Infinity, staleFor: own.staleFor, maxWait: own.maxWait },
+        {
+          encode: (value: A) => encode(name, value),
+          decode: (text) => codec.decode(key, text),
+          isOlder: codec.isOlder
+        }
+      )
+    })
   const valuesLookup = (keys: Iterable<string>) =>
     Either.flatMap(
       Arguments.keys(keys, nameOf),

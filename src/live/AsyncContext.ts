@@ -9,6 +9,8 @@ import type { Scheduler } from "effect"
 import { Effect, FiberRef, Layer } from "effect"
 import { AsyncResource } from "node:async_hooks"
 
+export { AsyncLocalStorage } from "node:async_hooks"
+
 const capture = (): AsyncResource => new AsyncResource("raftcache", { requireManualDestroy: true })
 
 /**

@@ -1,20 +1,8 @@
 /** The addresses of a node's Redis port (service/Endpoints.ts), as texts and for a single node. */
 import { Either, Layer } from "effect"
 import type { Endpoint } from "../service/Endpoints.js"
-import { Endpoints } from "../service/Endpoints.js"
+import { alone, Endpoints } from "../service/Endpoints.js"
 import * as Members from "../service/Members.js"
-import { ClusterSubscriptions } from "./ClusterSubscriptions.js"
-
-/** Those of a node that knows no address of a peer. */
-export const alone = (): Endpoints["Type"] => ({
-  announce: () => {},
-  of: () => undefined,
-  isConnected: () => false,
-  isHeard: () => false,
-  isRefusing: () => false,
-  subscriptions: new ClusterSubscriptions(),
-  uses: { send: () => {} }
-})
 
 export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, alone)
 

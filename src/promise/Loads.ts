@@ -1,12 +1,12 @@
 /** Calls the functions `load` and `loadMany` of a loading cache with promises. */
 import { Either, Exit } from "effect"
-import { AsyncLocalStorage } from "node:async_hooks"
 import type { Call, Values } from "../access/loading/Ports.js"
 import * as Loading from "../api/Loading.js"
 import type { Settings } from "../cache/cached/Settings.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import type { CachedOptions, LoadContext } from "./Cached.js"
 
-const running = new AsyncLocalStorage<Loading.Load>()
+const running = new AsyncContext.AsyncLocalStorage<Loading.Load>()
 
 /** The load in which the caller runs, if there is one. It may have ended. */
 export const current = (): Loading.Load | undefined => running.getStore()

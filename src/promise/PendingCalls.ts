@@ -5,12 +5,12 @@
  * counts as a `loading` call.
  */
 import { Exit } from "effect"
-import { AsyncLocalStorage } from "node:async_hooks"
 import type { Call } from "../access/loading/Ports.js"
 import type { Track } from "../api/Stores.js"
 import * as CacheError from "../cache/CacheError.js"
 import type { Requests } from "../cache/Requests.js"
 import { CLOSED } from "../connect/client/Session.js"
+import * as AsyncContext from "../live/AsyncContext.js"
 import * as Loads from "./Loads.js"
 import { RaftCacheError } from "./RaftCacheError.js"
 
@@ -23,7 +23,7 @@ export type Kind = "plain" | "loading"
 export class PendingCalls {
   readonly #requests: Requests
   readonly #counts: Record<Kind, number> = { plain: 0, loading: 0 }
-  readonly #computing = new AsyncLocalStorage<object>()
+  readonly #computing = new AsyncContext.AsyncLocalStorage<object>()
   /** The loads and computations of this cache that have not ended. */
   readonly #running = new WeakSet<object>()
   readonly #operations = new Set<Promise<unknown>>()

@@ -2,11 +2,18 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger, TestClock } from "effect"
 import * as Alarms from "../../src/live/Alarms.js"
 import { Node } from "../../src/node/Node.js"
+import { fakeNode, QUIET } from "../node/Fakes.js"
 
 /** The log of a node that reports these statuses, and then nothing unusual. */
 const logOf = (statuses: Array<object>, isFull = () => false, meters = {}) =>
   Effect.gen(function*() {
-    const status = () => ({ leader: "n1", appliedIndex: 9, ...statuses.shift() })
+    const status = () => ({
+      ...QUIET,
+      nowMillis: 10_000,
+      leader: "n1",
+      appliedIndex: 9,
+      ...statuses.shift()
+    })
     const state = () => ({ log: { last: 9 }, snapshots: {} })
     const lines: Array<string> = []
     const logger = Logger.make(({ logLevel, message }) =>
@@ -18,7 +25,7 @@ const logOf = (statuses: Array<object>, isFull = () => false, meters = {}) =>
         return isFull()
       }
     })).pipe(
-      Effect.provideService(Node, { meters, state, status, stopped: Effect.never } as never),
+      Effect.provideService(Node, fakeNode({ meters, state, status } as never)),
       Effect.provide(Logger.replace(Logger.defaultLogger, logger))
     )
     yield* TestClock.adjust("2 minutes")

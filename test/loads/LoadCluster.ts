@@ -12,7 +12,7 @@ import * as Timeouts from "../../src/node/Timeouts.js"
 import { nodeLimits } from "../../src/raft/Limits.js"
 import * as Serving from "../../src/redis/server/Serving.js"
 import { ClientNetwork } from "../../src/service/ClientNetwork.js"
-import { Endpoints } from "../../src/service/Endpoints.js"
+import { alone, Endpoints } from "../../src/service/Endpoints.js"
 import { EventLoop } from "../../src/service/EventLoop.js"
 import { Listener } from "../../src/service/Socket.js"
 import { ClientHost } from "../../src/sim/clients/ClientHost.js"
@@ -188,7 +188,7 @@ export class LoadCluster {
   #startRedis(machine: ClientHost, services: Services): SimListener {
     const listener = new SimListener()
     const ports = services.pipe(
-      Context.add(Endpoints, RedisClients.ENDPOINTS),
+      Context.add(Endpoints, alone()),
       Context.add(EventLoop, SimEventLoop.make(this.#world, machine as never, this.#dice)),
       Context.add(Listener, listener)
     )

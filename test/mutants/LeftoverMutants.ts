@@ -19,8 +19,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "An interrupted call of Effect 4 keeps its request for a lease until its scope closes",
     source: "analysis",
     file: "effect4/Calls.ts",
-    find: "Exit.isSuccess(exit) && exit.value !== undefined ?",
-    replace: "!Exit.isSuccess(exit) || exit.value !== undefined ?",
+    find: "Exit.isSuccess(exit) && exit.value !== undefined",
+    replace: "!Exit.isSuccess(exit) || exit.value !== undefined",
     test: { file, name: "Effect 4 acquire holds nothing after it is interrupted while it waits" }
   },
   {

@@ -4,7 +4,6 @@
  */
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Endpoint } from "../../service/Endpoints.js"
-import { REQUEST_TIMEOUT_MILLIS } from "../../service/RequestRules.js"
 import type { Server } from "../commands/Command.js"
 import * as MemberRoles from "../state/MemberRoles.js"
 import * as Leaderless from "./Leaderless.js"
@@ -35,7 +34,7 @@ export const switchMaster = (server: Server): () => void => {
  * the time to step down, to end its connections, and to answer the writes that it holds.
  */
 export const masterDown = (shared: Shared): () => void => {
-  const { node: { requestTimeoutMillis = REQUEST_TIMEOUT_MILLIS }, server } = shared
+  const { node: { requestTimeoutMillis }, server } = shared
   const masters = new Map<string, { readonly endpoint: Endpoint; leftMillis: number }>()
   return () => {
     const leader = MemberRoles.leader(server)

@@ -18,6 +18,7 @@ it("a caller that arrives after a lookup was sent does not get its result", () =
       closers: new Set(),
       refreshes: new Refreshes(),
       unsent: {},
+      writeRefusal: () => undefined,
       isClosed: () => false
     } as never,
     { failsIfUnavailable: true, unpack: (value: unknown) => value } as never,

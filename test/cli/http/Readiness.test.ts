@@ -1,8 +1,9 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Fiber, Option, TestClock } from "effect"
 import * as Readiness from "../../../src/cli/http/Readiness.js"
+import { QUIET } from "../../node/Fakes.js"
 
-const STATUS = { id: "n1", membership: { members: [{ id: "n1", role: "Voter" }] } }
+const STATUS = { ...QUIET, id: "n1", membership: { members: [{ id: "n1", role: "Voter" }] } }
 
 const started = (missing: Array<string>, state = { applying: 0, stable: 0 }, changes = {}) =>
   Effect.map(

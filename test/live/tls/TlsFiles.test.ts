@@ -56,7 +56,10 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
         [{ certFile: good.keyFile }, /node.key has no certificate/],
         [{ certFile: file("chain", cert + cert.slice(0, 200)) }, /chain has a .* truncated/],
         [{ caFile: file("empty", "") }, /CA file .*empty has no certificate/],
-        [{ caFile: file("wide", Buffer.from(cert, "utf16le")) }, /CA file.*Save it as UTF-8/],
+        [
+          { caFile: file("wide", Buffer.from(cert, "utf16le")) },
+          /TLS authorities.*Save it as UTF-8/
+        ],
         [{ keyFile: good.certFile }, /node.crt has no complete private key/],
         [{ keyFile: file("half", key.slice(0, 100)) }, /half has no complete private key/],
         [{ keyFile: file("locked", locked) }, /locked is protected by a passphrase/],

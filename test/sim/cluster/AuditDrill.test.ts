@@ -10,7 +10,7 @@ it("plants a difference in a learner, and not in the only voter, which nobody ca
     id,
     status: "Running",
     replica: { isOdd: false, machine: { comparable: {} } },
-    node: { features, state: () => ({ configuration }), write: () => {} }
+    node: { features, missingVoters: () => [], state: () => ({ configuration }), write: () => {} }
   }))
   const scenario = { audit: { drill: "difference" }, electionTimeoutMillis: 300, faults: [] }
   const world = { scenario, nowMicros: 0, chooser: { pick: () => 0 } }
