@@ -16,6 +16,7 @@ import * as GetOrSet from "./GetOrSet.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Keys from "./Keys.js"
 import * as Lookup from "./Lookup.js"
+import * as StoredJson from "./StoredJson.js"
 import type { Transaction } from "./Transaction.js"
 import * as Transactions from "./Transaction.js"
 import * as Values from "./Values.js"
@@ -52,7 +53,8 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
   const encode = (name: string, value: A) =>
     Either.mapLeft(
       codec.encode(value),
-      (error) => Arguments.about(`${name} cannot be stored`)(error)
+      (error) =>
+        Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)(error)
     )
   const write = (key: string, value: A, given?: WriteOptions) =>
     Either.gen(function*() {

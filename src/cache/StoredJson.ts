@@ -106,6 +106,9 @@ function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
   return isStable ? { text: normalized, value: again } : yield* Arguments.invalid(UNSTABLE)
 }
 
+/** The message of a schema may repeat the whole value for each member of a union. */
+export const SHOWN_LENGTH = 1_000
+
 /** What is wrong with which field, without the tree of the schema's transformations. */
 export const issuesOf = (error: ParseResult.ParseError): string =>
   ParseResult.ArrayFormatter.formatErrorSync(error)
@@ -113,6 +116,7 @@ export const issuesOf = (error: ParseResult.ParseError): string =>
       path.length === 0 ? message : `${path.map(String).join(".")}: ${message}`
     )
     .join("; ")
+    .slice(0, SHOWN_LENGTH)
 
 const refuse = (why?: string) => (error: ParseResult.ParseError) =>
   Arguments.invalid(why ?? issuesOf(error))

@@ -3,8 +3,8 @@
 /** UTF-16 without a byte-order mark is often valid UTF-8, but then has these characters. */
 const CONTROL = /(?![\t-\r])\p{Cc}/u
 
-const NOT_UTF8 = "it is not text in UTF-8. Save it as UTF-8, and not as UTF-16, which Windows " +
-  "calls Unicode, or in a binary format"
+const NOT_UTF8 = "it is not text in UTF-8, or has control characters. Save it as UTF-8, and not " +
+  "as UTF-16, which Windows calls Unicode, or in a binary format"
 
 /** Drops a byte-order mark. Throws for any other encoding. */
 export const decode = (bytes: Uint8Array): string => {

@@ -46,7 +46,7 @@ const attempt =
       const found = convert(given)
       return typeof found === "string" ? refuse(found) : ParseResult.succeed(found.value)
     } catch (error) {
-      return refuse(String(error))
+      return refuse(Array.isArray(Object(error).issues) ? describe(error as Result) : String(error))
     }
   }
 

@@ -1,4 +1,4 @@
-import { Effect, Layer, Redacted } from "effect-4"
+import { Effect, Layer, Logger, Redacted, Schema } from "effect-4"
 import { mkdtemp, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -48,4 +48,23 @@ it("with wait: false, the layer of Effect 4 is built without a quorum", async ()
   const layer = RaftCache.layer({ id: "n1", peers, data, wait: false })
   const pages = RaftCache.cached({ prefix: "p:", ttl: "5m", load: () => Effect.succeed("a page") })
   assert.strictEqual(await Effect.runPromise(Effect.provide(pages.get("home"), layer)), "a page")
+})
+
+it("a schema of Effect 4 names the wrong field, without its internals", async () => {
+  const rows = RaftCache.collection(Schema.Struct({ name: Schema.String }), { prefix: "row:" })
+  const error = await Effect.runPromise(
+    Effect.provide(Effect.flip(rows.set("1", { name: 1 } as never)), RaftCache.layerMemory)
+  )
+  assert.strictEqual(error.message, "row:1 cannot be stored: name: Expected string")
+})
+
+it("layerMemory of Effect 4 logs to the loggers of the application", async () => {
+  const lines: Array<unknown> = []
+  const load = () => Effect.succeed({ run: () => {} })
+  await RaftCache.cached({ prefix: "row:", ttl: "5 minutes", load }).get(1).pipe(
+    Effect.provide(RaftCache.layerMemory),
+    Effect.provide(Logger.layer([Logger.make(({ message }) => void lines.push(message))])),
+    Effect.runPromise
+  )
+  assert.include(String(lines), "not stored")
 })

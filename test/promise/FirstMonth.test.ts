@@ -99,3 +99,31 @@ it("an adapter takes a copy of a cache as a mock, and says so for any other obje
   expect(() => new KeyvStore({ get: mock.get, cached: mock.cached } as never))
     .toThrow("{ ...await openMemory(), get }")
 })
+
+it("an adapter takes a proxy that forwards to a cache", async () => {
+  const proxy = new Proxy({}, { get: (_, name) => Reflect.get(cache, name) })
+  expect(await new KeyvStore(proxy as Promised.RaftCache).get("absent")).toBeUndefined()
+})
+
+it("failing does not undo an earlier failing", async () => {
+  const twice = failing(failing(cache, "Unavailable"), "UnknownOutcome")
+  for (const call of [twice.get("a"), twice.command(["GET", "a"]), twice.ready()]) {
+    await expect(call).rejects.toMatchObject({ code: "Unavailable" })
+  }
+})
+
+it("the error of a schema stays short for a long key and a long value", async () => {
+  const long = "x".repeat(50_000)
+  const colors = RaftCache.collection(Schema.Literal("red", "green"), { prefix: "color:" })
+  const error = await Effect.runPromise(
+    Effect.provide(Effect.flip(colors.set(long, long as never)), RaftCache.layerMemory)
+  )
+  expect(error.message.length).toBeLessThan(2_100)
+})
+
+it("cached does not take the id of a record for the name of its class", async () => {
+  const onError = vi.fn<(error: unknown) => void>()
+  const load = () => ({ [Symbol("hidden")]: 1, toJSON: () => ({ _id: "secret" }) })
+  await cache.cached({ prefix: "record:", ttl: "5m", load, onError }).get(1)
+  expect(String(onError.mock.calls[0]![0])).toMatch(/^(?!.*secret).*Error/)
+})

@@ -1,6 +1,6 @@
 /** Members that start alone, and the clients that an operator looks for. */
 import { Effect } from "effect"
-import { mkdtempSync, rmSync } from "node:fs"
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished, vi } from "vitest"
@@ -69,4 +69,12 @@ it("the holder of a lease is in CLIENT LIST, beside its name, and once in its ow
   expect(String(list).split("\n").filter((line) => line.includes("holder=")))
     .toEqual([expect.stringMatching(`name=billing-7 .* holder=${holder!.node}$`)])
   expect(told.mock.calls).toEqual([["info", `this client holds its leases as ${holder!.node}`]])
+})
+
+it("a data folder that is a link to nothing cannot be used, and does not count as lost", async () => {
+  const data = join(folder(), "link")
+  symlinkSync(join(folder(), "absent"), data)
+  await expect(open({ id: "n1", peers: "n1=127.0.0.1:0", data, log })).rejects.toThrow(
+    "cannot be used"
+  )
 })
