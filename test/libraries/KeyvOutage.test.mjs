@@ -1,5 +1,5 @@
 /** What the users of `raftcache/keyv` see while the cluster is down. */
-import { got } from "got"
+import got from "got"
 import { Keyv } from "keyv"
 import { Keyv as Keyv6 } from "keyv-6"
 import { once } from "node:events"
