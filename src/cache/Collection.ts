@@ -7,6 +7,7 @@ import * as Arguments from "./Arguments.js"
 import type { Invalid, Undecodable } from "./CacheError.js"
 import type { DurationInput, Types, WriteOptions } from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
+import * as Call from "./Call.js"
 import * as CallOptions from "./CallOptions.js"
 import type { Change } from "./Changes.js"
 import * as Changes from "./Changes.js"
@@ -15,11 +16,11 @@ import * as CollectionCodec from "./CollectionCodec.js"
 import * as GetOrSet from "./GetOrSet.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Keys from "./Keys.js"
-import * as Lookup from "./Lookup.js"
 import * as StoredJson from "./StoredJson.js"
+import type * as Traces from "./Traces.js"
 import type { Transaction } from "./Transaction.js"
 import * as Transactions from "./Transaction.js"
-import * as Values from "./Values.js"
+import * as ValueCalls from "./ValueCalls.js"
 
 /** A schema that decodes values to `A` and needs no services. */
 export type SchemaOf<A> = Schema.Schema.AnyNoContext & { readonly Type: A }
@@ -86,7 +87,7 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
     Either.flatMap(
       Arguments.keys(keys, nameOf),
       (names) =>
-        Lookup.andThen(
+        Call.andThen(
           KeyRequests.textsLookup(names),
           (texts) =>
             Either.all(texts.map((text, at) => read(names[at]!.slice(prefix.length))(text)))
@@ -101,12 +102,34 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
     ttl,
     write,
     valueLookup: (key: string) =>
-      Lookup.andThen(Either.flatMap(nameOf(key), KeyRequests.textLookup), read(key)),
+      Call.andThen(Either.flatMap(nameOf(key), KeyRequests.textLookup), read(key)),
     valuesLookup
   }
 }
 
 type Converter<A> = ReturnType<typeof makeConverter<A>>
+
+/** The writes that are one request. */
+export const callsOf = <A>({ nameOf, read, write }: Converter<A>) => ({
+  set: (key: string, value: A, given?: WriteOptions) =>
+    Either.flatMap(write(key, value, given), (it) => KeyRequests.set(it.name, it.text, it.options)),
+  setIfAbsent: (key: string, value: A, given?: WriteOptions) =>
+    Either.flatMap(
+      write(key, value, given),
+      ({ name, options, text }) => ValueCalls.setIfAbsent(name, text, options)
+    ),
+  setMany: (entries: Parameters<Collection<A>["setMany"]>[0]) =>
+    Either.flatMap(
+      Arguments.entries(entries, write),
+      (writes) => ValueCalls.setMany(writes.map(({ name, options, text }) => [name, text, options]))
+    ),
+  delete: (key: string) => Either.flatMap(nameOf(key), (name) => KeyRequests.remove(name)),
+  getAndTouch: (key: string, ttl: DurationInput) =>
+    Call.andThen(
+      Either.flatMap(nameOf(key), (name) => ValueCalls.getAndTouch(name, ttl)),
+      read(key)
+    )
+})
 
 const inside = <A>({ nameOf, read, write }: Converter<A>): Collection<A>["in"] => (tx) => ({
   get: (key) => read(key)(tx.get(Arguments.orThrow(nameOf(key)))),
@@ -191,7 +214,9 @@ export const collection = <A, I>(
 
 export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
   const { decode, getOrSetCall, nameOf, prefix, read, ttl, valuesLookup, write } = converter
-  // By the service's `get`, so that it works with a mock.
+  const calls = callsOf(converter)
+  const run = <B, E extends Traces.Tagged>(call: Call.Checked<B, E>) => Call.ofService(() => call)
+  // `get`, `set` and `delete` use those of the service, so that they work with a mock.
   const get: Collection<A>["get"] = (key, reads) =>
     Effect.flatMap(
       RaftCache,
@@ -199,7 +224,7 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
         Effect.flatMap(nameOf(key), (name) => Effect.flatMap(cache.get(name, reads), read(key)))
     )
   const getMany: Collection<A>["getMany"] = (keys, reads) =>
-    Lookup.ofService(() => valuesLookup(keys), reads)
+    Call.ofService(() => valuesLookup(keys), reads)
   return {
     get,
     getMany,
@@ -209,16 +234,9 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
         ({ name, options, text }) =>
           Effect.flatMap(RaftCache, (cache) => cache.set(name, text, options))
       ),
-    setIfAbsent: (key, value, given) =>
-      Effect.flatMap(
-        write(key, value, given),
-        ({ name, options, text }) => Values.setIfAbsent(name, text, options)
-      ),
+    setIfAbsent: (key, value, given) => run(calls.setIfAbsent(key, value, given)),
     setMany: (entries, misplaced?: unknown) =>
-      Effect.flatMap(
-        Either.flatMap(Arguments.afterEntries(misplaced), () => Arguments.entries(entries, write)),
-        (writes) => Values.setMany(writes.map(({ name, options, text }) => [name, text, options]))
-      ),
+      run(Either.flatMap(Arguments.afterEntries(misplaced), () => calls.setMany(entries))),
     delete: (key) =>
       Effect.flatMap(
         nameOf(key),
@@ -234,12 +252,7 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
         )
       ),
     getAndTouch: (key, given = ttl) =>
-      given === undefined
-        ? get(key)
-        : Effect.flatMap(
-          Effect.flatMap(nameOf(key), (name) => Values.getAndTouch(name, given)),
-          read(key)
-        ),
+      given === undefined ? get(key) : run(calls.getAndTouch(key, given)),
     modify: modify(converter),
     getOrSet: (key, make, given) => GetOrSet.getOrSetWith(() => getOrSetCall(key, given), make),
     in: inside(converter)

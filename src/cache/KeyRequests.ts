@@ -4,13 +4,12 @@ import type { Found } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import type * as Key from "../contract/Key.js"
 import type * as EncodedReply from "../contract/replies/EncodedReply.js"
-import type { ReadMode } from "../node/Node.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
 import * as CacheError from "./CacheError.js"
-import type { Entry, ReadError, Service, WriteError } from "./CacheService.js"
+import type { Entry, ReadError, Revision, Service, WriteError } from "./CacheService.js"
+import * as Call from "./Call.js"
 import * as CallOptions from "./CallOptions.js"
-import * as Lookup from "./Lookup.js"
 import * as Requests from "./Requests.js"
 
 /** Without `ignoreBOM`, a decoder drops U+FEFF at the beginning of a text. */
@@ -42,11 +41,12 @@ export const copyOf = ({ revision, value }: Entry): Entry => ({
 })
 
 const lookupOf =
-  <A>(convert: (entry: Entry) => A) => (name: string): Lookup.Checked<Option.Option<A>> =>
-    Either.map(Arguments.key(name), (key) => ({
-      query: { _tag: "Fetch", keys: [key], purpose: "Lookup" },
-      finish: ({ found }) => Either.map(entryOf(name, found[0]), Option.map(convert))
-    }))
+  <A>(convert: (entry: Entry) => A) => (name: string): Call.Checked<Option.Option<A>, ReadError> =>
+    Either.map(
+      Arguments.key(name),
+      (key) =>
+        Call.lookup([key], ({ found }) => Either.map(entryOf(name, found[0]), Option.map(convert)))
+    )
 
 export const textLookup = lookupOf(textOf)
 export const entryLookup = lookupOf(copyOf)
@@ -54,54 +54,57 @@ export const entryLookup = lookupOf(copyOf)
 /** Looks up the texts of several keys at one moment. */
 export const textsLookup = (
   names: Iterable<string>
-): Lookup.Checked<Array<Option.Option<string>>> =>
+): Call.Checked<Array<Option.Option<string>>, ReadError> =>
   Either.map(
     Arguments.keys(names, (name) => Either.map(Arguments.key(name), (key) => ({ key, name }))),
-    (named) => ({
-      query: { _tag: "Fetch", keys: named.map(({ key }) => key), purpose: "Lookup" },
-      finish: ({ found }) =>
+    (named) =>
+      Call.lookup(named.map(({ key }) => key), ({ found }) =>
         Either.map(
           Either.all(named.map(({ name }, at) => entryOf(name, found[at]))),
           (entries) => entries.map(Option.map(textOf))
-        )
-    })
+        ))
   )
 
-const getBy =
-  <A>(requests: Requests.Requests, lookupOf: (name: string) => Lookup.Checked<A>) =>
-  (name: string, reads?: ReadMode): Effect.Effect<A, ReadError> =>
-    Lookup.run(requests, lookupOf(name), reads)
+export const set = (...given: Parameters<Service["set"]>): Call.Checked<Revision, WriteError> =>
+  Either.map(
+    Arguments.set(...given),
+    (words) => Call.write(Command.encodeCall(words), ({ index }) => index)
+  )
 
-export const setCommand = (
-  ...given: Parameters<Service["set"]>
-): Either.Either<Uint8Array, Invalid> => Either.map(Arguments.set(...given), Command.encodeCall)
+export const remove = (
+  ...[name, options]: Parameters<Service["delete"]>
+): Call.Checked<boolean, WriteError> =>
+  Either.flatMap(
+    Either.all([Arguments.key(name), CallOptions.check(options, CallOptions.remove)]),
+    ([key, { ifRevision }]) =>
+      ifRevision === undefined
+        ? Either.right(Call.write(Requests.call("del", key), ({ answer }) => isOne(answer)))
+        : Either.map(Arguments.revision(ifRevision), (revision) =>
+          Call.write(
+            Requests.ifRevision(key, revision, Command.words("del", key)),
+            ({ answer }) => answer._tag === "List" && revision > 0
+          ))
+  )
 
-const remove = ({ write }: Requests.Requests): Service["delete"] => (name, options) =>
-  Effect.gen(function*() {
-    const key = yield* Arguments.key(name)
-    const { ifRevision } = yield* CallOptions.check(options, CallOptions.remove)
-    if (ifRevision === undefined) {
-      const { answer } = yield* write(Requests.call("del", key))
-      return answer._tag === "Integer" && answer.value === 1
-    }
-    const revision = yield* Arguments.revision(ifRevision)
-    const { answer } = yield* write(
-      Requests.ifRevision(key, revision, Command.words("del", key))
-    )
-    return answer._tag === "List" && revision > 0
-  })
+export const isOne = (reply: EncodedReply.Decoded | undefined): boolean =>
+  reply?._tag === "Integer" && reply.value === 1
 
-const compareAndSet =
-  ({ write }: Requests.Requests): Service["compareAndSet"] => (name, expected, value, options) =>
-    Effect.gen(function*() {
-      const revision = yield* Arguments.revision(expected)
-      const { key, ttlMillis, words } = yield* Arguments.write(name, value, options)
-      const command = Requests.ifRevision(key, revision, words)
-      const { answer, index, revision: current = 0 } = yield* write(command, key)
-      return answer._tag === "List"
-        ? { succeeded: true, revision: ttlMillis === 0 ? 0 : index }
-        : { succeeded: false, revision: current }
-    })
+export const compareAndSet = (
+  ...[name, expected, value, options]: Parameters<Service["compareAndSet"]>
+): Call.Checked<Effect.Effect.Success<ReturnType<Service["compareAndSet"]>>, WriteError> =>
+  Either.zipWith(
+    Arguments.revision(expected),
+    Arguments.write(name, value, options),
+    (revision, { key, ttlMillis, words }) =>
+      Call.write(
+        Requests.ifRevision(key, revision, words),
+        ({ answer, index, revision: current = 0 }) =>
+          answer._tag === "List"
+            ? { succeeded: true, revision: ttlMillis === 0 ? 0 : index }
+            : { succeeded: false, revision: current },
+        { watched: key }
+      )
+  )
 
 const NO_TTL = -1
 
@@ -142,37 +145,52 @@ const countWithin = (
     }).pipe(Effect.ensuring(Effect.sync(counter.end)))
   })
 
-const increment = (requests: Requests.Requests): Service["increment"] => (name, by = 1, options) =>
-  Effect.gen(function*() {
-    if (!Number.isSafeInteger(by)) {
-      return yield* Arguments.invalid(
-        `${Arguments.show(by)} is not a whole number below 2^53. Call increment(key, 1, options)`
+const stepOf = (by: number): Either.Either<string, Invalid> =>
+  Number.isSafeInteger(by) ? Either.right(String(by)) : Arguments.invalid(
+    `${Arguments.show(by)} is not a whole number below 2^53. Call increment(key, 1, options)`
+  )
+
+const sumOf = (sum: EncodedReply.Decoded, by: number): number =>
+  sum._tag === "Integer" ? Number(sum.value) : by
+
+/** With a TTL, it is an effect, because it may need two requests. */
+export const increment = (
+  requests: Requests.Requests,
+  ...[name, by = 1, options]: Parameters<Service["increment"]>
+): Call.OrEffect<number, WriteError> =>
+  Either.map(
+    Either.all([
+      stepOf(by),
+      Arguments.key(name),
+      Either.flatMap(
+        CallOptions.check(options, CallOptions.write),
+        ({ ttl }) => Arguments.ttlMillis(ttl)
       )
-    }
-    const key = yield* Arguments.key(name)
-    const { ttl } = yield* CallOptions.check(options, CallOptions.write)
-    const ttlMillis = yield* Arguments.ttlMillis(ttl)
-    const sum = ttlMillis === Infinity
-      ? (yield* requests.write(Requests.call("incrby", key, String(by)))).answer
-      : yield* countWithin(requests, key, String(by), ttlMillis)
-    if (sum._tag === "Error") return yield* CacheError.ofAnswer(sum.message)
-    return sum._tag === "Integer" ? Number(sum.value) : by
-  })
+    ]),
+    ([step, key, ttlMillis]) =>
+      ttlMillis === Infinity
+        ? Call.write(Requests.call("incrby", key, step), ({ answer }) => sumOf(answer, by))
+        : Effect.flatMap(
+          countWithin(requests, key, step, ttlMillis),
+          (sum): Effect.Effect<number, WriteError> =>
+            sum._tag === "Error" ? CacheError.ofAnswer(sum.message) : Effect.succeed(sumOf(sum, by))
+        )
+  )
 
 type Requested = Pick<
   Service,
   "compareAndSet" | "delete" | "get" | "getEntry" | "increment" | "set"
 >
 
-export const make = (requests: Requests.Requests): Requested => ({
-  get: getBy(requests, textLookup),
-  getEntry: getBy(requests, entryLookup),
-  set: (name, value, options) =>
-    Effect.map(
-      Effect.suspend(() => Effect.flatMap(setCommand(name, value, options), requests.write)),
-      ({ index }) => index
-    ),
-  delete: remove(requests),
-  compareAndSet: compareAndSet(requests),
-  increment: increment(requests)
-})
+export const make = (requests: Requests.Requests): Requested => {
+  const run = <A>(checked: () => Call.OrEffect<A, WriteError>) =>
+    Effect.suspend(() => Call.run(requests, checked()))
+  return {
+    get: (name, reads) => Call.run(requests, textLookup(name), reads),
+    getEntry: (name, reads) => Call.run(requests, entryLookup(name), reads),
+    set: (...given) => run(() => set(...given)),
+    delete: (...given) => run(() => remove(...given)),
+    compareAndSet: (...given) => run(() => compareAndSet(...given)),
+    increment: (...given) => run(() => increment(requests, ...given))
+  }
+}

@@ -17,17 +17,18 @@ import {
 } from "effect"
 import type { Rejected, Subscriber } from "../access/Access.js"
 import type * as Interfaces from "../api/Interfaces.js"
-import * as Command from "../contract/Command.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import type { Unavailable } from "./CacheError.js"
 import * as CacheError from "./CacheError.js"
 import { MessagesLost } from "./CacheError.js"
 import type { Types } from "./CacheService.js"
+import * as Call from "./Call.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
 import * as StoredJson from "./StoredJson.js"
+import * as ValueCalls from "./ValueCalls.js"
 
 /** A named channel, for values of type `A`. */
 export interface Channel<A, R = never> extends Interfaces.Channel<Types, A, R> {}
@@ -116,12 +117,7 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
   }).pipe(releasedOnError)
 
 const texts = (name: string): Channel<string> => ({
-  publish: (message) =>
-    Effect.gen(function*() {
-      const words = yield* Arguments.publish(name, message)
-      const { write } = yield* Requests.ofService
-      yield* write(Command.encodeCall(words))
-    }),
+  publish: (message) => Call.ofService(() => ValueCalls.publish(name, message)),
   subscribe: subscribe(name)
 })
 

@@ -74,38 +74,76 @@ export interface Pending<E> {
 }
 
 /**
- * Begins a request, and waits for its answer for at most the `timeout` of the calling effect. An
- * interruption cancels a write only if the call was aborted: the end of a scope also interrupts
- * fibers, and a client that closes still sends their writes.
+ * An interruption cancels a `Write` only if the call was aborted: the end of a scope also
+ * interrupts fibers, and a client that closes still sends their writes.
  */
+export type Kind = "Read" | "Write"
+
+/**
+ * Begins a request. Returns undefined if it has answered at once. A call that goes on with a
+ * further request calls `restart`, because `timeout` limits each of them.
+ */
+export type Begin<T, E> = (
+  answer: (result: T) => void,
+  restart: () => void
+) => Pending<E> | undefined
+
+/**
+ * Begins a request, and answers once: with its result, or with an error when the timer has fired.
+ * Unless it has answered at once, it returns a function that ends the wait without an answer.
+ */
+export const limit = <T, E>(
+  begin: Begin<T, E>,
+  startTimer: ((work: () => void) => Cancel) | undefined,
+  answer: (result: T | Either.Either<never, E>) => void
+): ((cancelsRequest: boolean) => void) | undefined => {
+  let isOver = false
+  let stopTimer: Cancel | undefined
+  const leave = (cancelsRequest: boolean): void => {
+    isOver = true
+    stopTimer?.()
+    if (cancelsRequest) pending?.cancel()
+  }
+  const restart = (): void => {
+    stopTimer?.()
+    stopTimer = startTimer?.(() => {
+      leave(true)
+      answer(Either.left(pending!.late()))
+    })
+  }
+  const pending = begin((result) => {
+    if (isOver) return
+    leave(false)
+    answer(result)
+  }, restart)
+  if (isOver) return undefined
+  restart()
+  return leave
+}
+
+/** Begins a request, and waits for its answer for at most the `timeout` of the calling effect. */
 export const wait = <A, E>(
-  kind: "Read" | "Write",
-  begin: (answer: (result: Effect.Effect<A, E>) => void, options: CheckedOptions) => Pending<E>
+  kind: Kind,
+  begin: (
+    answer: (result: Effect.Effect<A, E>) => void,
+    options: CheckedOptions,
+    restart: () => void
+  ) => Pending<E> | undefined
 ): Effect.Effect<A, E> =>
   Effect.withFiberRuntime((fiber) =>
     Effect.async<A, E>((resume) => {
       const options = optionsOf(fiber)
       const { signal, timeout } = options
-      let isAnswered = false
-      let stopTimer: Cancel | undefined = undefined
-      const interrupted = (): void => {
-        stopTimer?.()
-        if (kind === "Read" || signal?.aborted === true) pending.cancel()
-      }
-      const answer = AsyncContext.bind((result: Effect.Effect<A, E>) => {
-        isAnswered = true
-        stopTimer?.()
-        fiber.removeObserver(interrupted)
-        resume(result)
-      })
-      const pending = begin(answer, options)
-      if (isAnswered) return
+      const interrupted = (): void => leave?.(kind === "Read" || signal?.aborted === true)
+      const leave = limit<Effect.Effect<A, E>, E>(
+        (answer, restart) => begin(answer, options, restart),
+        timeout === undefined ? undefined : (work) => CallTimer.ofFiber(fiber)(timeout, work),
+        AsyncContext.bind((result) => {
+          fiber.removeObserver(interrupted)
+          resume(result)
+        })
+      )
       // An interruption ends the fiber. A handler for it would cost as much as the whole request.
-      fiber.addObserver(interrupted)
-      if (timeout === undefined) return
-      stopTimer = CallTimer.ofFiber(fiber)(timeout, () => {
-        pending.cancel()
-        answer(Effect.fail(pending.late()))
-      })
+      if (leave !== undefined) fiber.addObserver(interrupted)
     })
   )

@@ -71,7 +71,7 @@ export const observed = <A, E, R>(
 ): Effect.Effect<A, E, R> =>
   observer === undefined ? self : Effect.locally(self, currentObserver, observer)
 
-interface Tagged {
+export interface Tagged {
   readonly _tag: string
 }
 

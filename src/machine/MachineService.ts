@@ -6,6 +6,7 @@ import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
 import * as Lifetime from "../cache/Lifetime.js"
 import * as NodeRequests from "../cache/node/NodeRequests.js"
+import * as Replication from "../cache/Replication.js"
 import * as Requests from "../cache/Requests.js"
 import type { Node, ReadMode, Removed, Status } from "../node/Node.js"
 import type { StateMachine } from "../service/StateMachine.js"
@@ -103,7 +104,7 @@ const announce = <State, Command, Answer>(
     const { version } = replica
     if (announced === version) return
     const command = { _tag: "Announcement", machine: name, member: id, version, members } as const
-    yield* Requests.replicate(node.write, LogCommand.encode(command), () => Effect.void)
+    yield* Replication.replicate(node.write, LogCommand.encode(command), () => Effect.void)
   }).pipe(
     Effect.retry({ schedule: Schedule.spaced(ANNOUNCE_MILLIS) }),
     Effect.orDie
@@ -122,7 +123,7 @@ export const make = <State, Command, Answer>(
       if (Either.isLeft(encoded)) return new Invalid({ message: encoded.left })
       const message = replica.unknownTo(command, node.status().members)
       if (message !== undefined) return new Unavailable({ reason: "Behind", message })
-      return Requests.replicate(
+      return Replication.replicate(
         node.write,
         encoded.right,
         ({ index }) => resultOf(replica.outcomeAt(index))

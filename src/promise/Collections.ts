@@ -8,6 +8,7 @@ import * as Collections from "../cache/Collection.js"
 import type * as Calls from "./Calls.js"
 import { optional, optionals, orThrow } from "./Calls.js"
 import * as FastPaths from "./FastPaths.js"
+import { call } from "./FastPaths.js"
 import type { Collection, RaftCache } from "./PromiseCache.js"
 import * as StandardSchema from "./StandardSchema.js"
 import * as Transactions from "./Transactions.js"
@@ -33,16 +34,27 @@ export const make =
         : { ...options, older: Object.fromEntries(older) }
     )
     const collection = Collections.fromConverter(converter)
+    const calls = Collections.callsOf(converter)
     return {
       get: FastPaths.read(parts, converter.valueLookup, Option.getOrUndefined),
       getMany: FastPaths.read(parts, converter.valuesLookup, optionals),
-      getAndTouch: (key, ttl, options) =>
-        run(optional(collection.getAndTouch(key, ttl)), options, Forms.plain),
-      set: (key, value, options) => run(collection.set(key, value, Forms.own(options)), options),
+      getAndTouch: (key, ttl = converter.ttl as never, options) =>
+        call(
+          parts,
+          () =>
+            FastPaths.optional(
+              ttl === undefined ? converter.valueLookup(key) : calls.getAndTouch(key, ttl)
+            ),
+          options,
+          Forms.plain
+        ),
+      set: (key, value, options) =>
+        call(parts, () => calls.set(key, value, Forms.own(options)), options),
       setIfAbsent: (key, value, options) =>
-        run(collection.setIfAbsent(key, value, Forms.own(options)), options),
-      setMany: (entries, options) => run(collection.setMany(entries), options, Forms.setMany),
-      delete: (key, options) => run(collection.delete(key), options, Forms.plain),
+        call(parts, () => calls.setIfAbsent(key, value, Forms.own(options)), options),
+      setMany: (entries, options) =>
+        call(parts, () => calls.setMany(entries), options, Forms.setMany),
+      delete: (key, options) => call(parts, () => calls.delete(key), options, Forms.plain),
       modify: (key, change, options) =>
         run(optional(collection.modify(key, change)), options, Forms.modify),
       getOrSet: FastPaths.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),

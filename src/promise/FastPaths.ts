@@ -1,28 +1,26 @@
 /**
- * The most frequent calls, without a fiber, which would cost several times their work. A read is
- * direct if the node allows it. Otherwise a call waits for the node's callback. One that is
- * traced, or has invalid options, runs as an effect (Calls.ts).
+ * Carries out the calls that are one request (cache/Call.ts) without a fiber, which would cost
+ * several times their work. A read is direct if the node allows it. Otherwise a call waits for the
+ * node's callback. One that is traced, or has invalid arguments, runs as an effect (Calls.ts).
  */
 import type { Clock } from "effect"
 import { Effect, Either, Option, Runtime } from "effect"
-import type { Cancel, Fetched } from "../access/Access.js"
+import type { Cancel } from "../access/Access.js"
 import * as Direct from "../api/Direct.js"
 import * as Tracing from "../api/Tracing.js"
 import * as Arguments from "../cache/Arguments.js"
 import type { RaftCache as Service } from "../cache/CacheService.js"
+import * as Call from "../cache/Call.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as GetOrSet from "../cache/GetOrSet.js"
-import * as KeyRequests from "../cache/KeyRequests.js"
-import * as Lookup from "../cache/Lookup.js"
-import type { Pending } from "../cache/RequestOptions.js"
-import type { Applied, Requests } from "../cache/Requests.js"
+import * as RequestOptions from "../cache/RequestOptions.js"
+import type { Requests } from "../cache/Requests.js"
 import { ofService } from "../cache/Requests.js"
 import * as Traces from "../cache/Traces.js"
 import * as CallTimer from "../live/CallTimer.js"
 import * as Aborts from "./Aborts.js"
 import * as Calls from "./Calls.js"
 import type { PendingCalls } from "./PendingCalls.js"
-import type { RaftCache } from "./PromiseCache.js"
 import type { ReadOptions } from "./Requests.js"
 
 /** What the shortcuts of one cache need. `clock` is that of its effects. */
@@ -63,81 +61,86 @@ export const accepted = (
   return isValid ? options : undefined
 }
 
-const needsNoFiber = (options: Calls.Common | undefined): options is Calls.Common =>
-  options !== undefined && options[Tracing.observer] === undefined && !Traces.hasSubscribers()
+const needsNoFiber = (options: Calls.Common): boolean =>
+  options[Tracing.observer] === undefined && !Traces.hasSubscribers()
 
-type Result<A> = Either.Either<A, Calls.Failure>
-
-/** Begins a request, and waits for its result or its `timeout`. Rejects if the call is aborted. */
-const wait = <A>(
-  timer: CallTimer.Timer,
-  { signal, timeout }: Calls.Common,
-  begin: (answer: (result: Result<A>) => void) => Pending<Calls.Failure> | undefined
-): Promise<Result<A>> =>
+/** Begins a request, and waits for its reply or its `timeout`. Rejects if the call is aborted. */
+const wait = (
+  { requests, timer }: Parts,
+  request: Call.Request<unknown, Calls.Failure>,
+  { reads, signal, timeout }: Calls.Common,
+  cancelsRequest: boolean
+): Promise<Either.Either<unknown, Calls.Failure>> =>
   new Promise((resolve, reject) => {
-    let stopTimer: Cancel | undefined
-    let unwatch: Cancel | undefined
-    const end = (): void => {
-      stopTimer?.()
-      unwatch?.()
-    }
-    const pending = begin((result) => {
-      end()
-      resolve(result)
-    })
-    if (pending === undefined) return
-    const giveUp = (): void => {
-      end()
-      pending.cancel()
-      if (signal?.aborted === true) reject(signal.reason)
-      else resolve(Either.left(pending.late()))
-    }
     const millis = Calls.orThrow(Arguments.timeout(timeout))
-    if (millis !== undefined) stopTimer = timer(millis, giveUp)
-    if (signal !== undefined) unwatch = Aborts.watch(signal, giveUp)
+    let unwatch: Cancel | undefined = undefined
+    const leave = RequestOptions.limit<Either.Either<unknown, Calls.Failure>, Calls.Failure>(
+      (answer, restart) => request.begin(requests, reads ?? undefined, answer, restart),
+      millis === undefined ? undefined : (work) => timer(millis, work),
+      (result) => {
+        unwatch?.()
+        resolve(result)
+      }
+    )
+    if (leave === undefined || signal === undefined) return
+    unwatch = Aborts.watch(signal, () => {
+      unwatch!()
+      leave(cancelsRequest)
+      reject(signal.reason)
+    })
   })
 
-/** Makes a read of `lookupOf`. `convert` gives its result the form that promises have. */
+/** Checks that the options have the `form`. Omit it if `check` does that. */
+export const call = async <A>(
+  parts: Parts,
+  check: () => Call.OrEffect<A, Calls.Failure>,
+  given: ReadOptions | undefined,
+  form?: Forms.Form
+): Promise<A> => {
+  const { pending, requests, run } = parts
+  const checked = check()
+  const options = accepted(given, form)
+  if (options === undefined || Either.isLeft(checked) || !Call.isCall(checked.right)) {
+    return await run(Call.run(requests, checked), given, form)
+  }
+  const { finish, request } = checked.right
+  const direct = request.now?.(requests, options.reads)
+  if (direct !== undefined) return Calls.orThrow(finish(direct))
+  if (!needsNoFiber(options)) return await run(Call.run(requests, checked), given, form)
+  const refusal = pending.refusal()
+  if (refusal !== undefined) return refusal
+  pending.begin("plain")
+  try {
+    const cancelsRequest = request.kind === "Read" || !(Direct.interrupts in Object(given))
+    return Calls.orThrow(finish(Calls.orThrow(await wait(parts, request, options, cancelsRequest))))
+  } finally {
+    pending.end("plain")
+  }
+}
+
+/** Gives the result of a call the form that promises have. */
+export const optional = <A, E>(checked: Call.Checked<Option.Option<A>, E>) =>
+  Call.map(checked, Option.getOrUndefined)
+
+/** Like `call`, for a read that `raftcache/effect4` can also make directly. */
 export const read = <Keys, A, B>(
-  { pending, requests, run, timer }: Parts,
-  lookupOf: (keys: Keys) => Lookup.Checked<A, Calls.Failure>,
+  parts: Parts,
+  lookupOf: (keys: Keys) => Call.Checked<A, Calls.Failure>,
   convert: (result: A) => B
 ): Direct.WithSync<[keys: Keys, options?: ReadOptions], B> => {
-  const now = (lookup: Lookup.Checked<A, Calls.Failure>, options: ReadOptions | undefined) => {
-    if (options === undefined || Either.isLeft(lookup)) return undefined
-    const fetched = requests.readNow(lookup.right.query, options.reads, true)
-    return fetched && lookup.right.finish(fetched)
-  }
-  const promised = async (keys: Keys, given?: ReadOptions): Promise<B> => {
-    const lookup = lookupOf(keys)
-    const options = accepted(given, Forms.read)
-    const direct = now(lookup, options)
-    if (direct !== undefined) return convert(Calls.orThrow(direct))
-    if (Either.isLeft(lookup) || !needsNoFiber(options)) {
-      return convert(await run(Lookup.run(requests, lookup), given, Forms.read))
-    }
-    const refusal = pending.refusal()
-    if (refusal !== undefined) return refusal
-    pending.begin("plain")
-    try {
-      const fetched = await wait<Fetched>(
-        timer,
-        options,
-        (answer) => requests.readThen(lookup.right.query, options.reads, answer, true)
-      )
-      return convert(Calls.orThrow(lookup.right.finish(Calls.orThrow(fetched))))
-    } finally {
-      pending.end("plain")
-    }
-  }
   const sync = (keys: Keys, given?: ReadOptions): Direct.Answer<B> => {
     // An iterator can be read only once, and the promise may need it.
     if (typeof keys === "object" && !Array.isArray(keys)) return undefined
-    const result = now(lookupOf(keys), accepted(given, Forms.read))
+    const [lookup, options] = [lookupOf(keys), accepted(given, Forms.read)]
+    if (options === undefined || Either.isLeft(lookup)) return undefined
+    const fetched = lookup.right.request.now?.(parts.requests, options.reads)
+    const result = fetched === undefined ? undefined : lookup.right.finish(fetched)
     return result === undefined || Either.isLeft(result)
       ? undefined
       : { value: convert(result.right) }
   }
+  const promised = (keys: Keys, given?: ReadOptions): Promise<B> =>
+    call(parts, () => Call.map(lookupOf(keys), convert), given, Forms.read)
   return Object.assign(promised, { [Direct.sync]: sync })
 }
 
@@ -172,21 +175,3 @@ export const getOrSet = <A, Options extends object | undefined>(
   }
   return Object.assign(promised, { [Direct.sync]: sync })
 }
-
-export const set =
-  ({ pending, requests, run, timer }: Parts): RaftCache["set"] => async (key, value, given) => {
-    const command = KeyRequests.setCommand(key, value, Forms.own(given))
-    const options = accepted(given)
-    if (Either.isLeft(command) || !needsNoFiber(options)) {
-      return (await run(Effect.flatMap(command, requests.write), given)).index
-    }
-    // The client itself waits for a single write.
-    const refusal = pending.refusal()
-    if (refusal !== undefined) return refusal
-    const applied = await wait<Applied>(
-      timer,
-      options,
-      (answer) => requests.writeThen(command.right, answer)
-    )
-    return Calls.orThrow(applied).index
-  }

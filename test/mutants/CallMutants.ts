@@ -64,8 +64,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A transaction fails because its long reply was lost",
     source: "analysis",
     file: "cache/Requests.ts",
-    find: "written(withoutReplies(write))",
-    replace: "written(write)",
+    find: "ignoresReplies ? withoutReplies(send) : send",
+    replace: "send",
     test: { file: "promise/Interruptions.test.ts", name: "returns its revision" }
   },
   {

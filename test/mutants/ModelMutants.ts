@@ -111,8 +111,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Some writes wait in a known outage",
     source: "analysis",
     file: "cache/Requests.ts",
-    find: "write: written(write)",
-    replace: "write: written(ownWrites.through(access.write))",
+    find: "=> write(bytes, answer, watched)",
+    replace: "=> ownWrites.through(access.write)(bytes, answer, watched)",
     test
   }
 ]

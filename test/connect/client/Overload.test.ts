@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Runtime, TestClock } from "effect"
 import { Unsent } from "../../../src/access/loading/Unsent.js"
-import * as Requests from "../../../src/cache/Requests.js"
+import * as Replication from "../../../src/cache/Replication.js"
 import { NOTICE, PROGRESS } from "../../../src/connect/Protocol.js"
 import { withoutCommand } from "../../../src/connect/server/ClientWrites.js"
 import * as ClientCommand from "../../../src/contract/ClientCommand.js"
@@ -67,7 +67,7 @@ describe("a shed write", () => {
       const stage = atSlowNode()
       const command = Command.encodeCall(Command.words("DEL", "n"))
       const unsent = new Unsent({
-        send: () => Requests.replicate(stage.session.write, command, () => Effect.void),
+        send: () => Replication.replicate(stage.session.write, command, () => Effect.void),
         fork: Runtime.runFork(yield* Effect.runtime())
       })
       const reports: Array<string> = []

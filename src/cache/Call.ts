@@ -1,0 +1,149 @@
+/**
+ * A call that is one request, described as a value. So it is written once, and each API carries all
+ * such calls out with one function: `run` for effects, and promise/FastPaths.ts without a fiber.
+ */
+import { Effect, Either } from "effect"
+import type { Fetch, Fetched } from "../access/Access.js"
+import type { Key } from "../contract/Key.js"
+import type { ReadMode } from "../node/Node.js"
+import * as Arguments from "./Arguments.js"
+import type { Invalid } from "./CacheError.js"
+import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
+import type { Applied } from "./Replication.js"
+import type { Kind, Pending } from "./RequestOptions.js"
+import * as RequestOptions from "./RequestOptions.js"
+import * as Requests from "./Requests.js"
+import * as Traces from "./Traces.js"
+
+/** What a call sends. `reads` is the mode that the caller has named, if it has. */
+export interface Request<R, E> {
+  readonly kind: Kind
+  /** For traces. */
+  name(): string
+  /** Answers without a request, if that is possible. */
+  now?(requests: Requests.Requests, reads: ReadMode | undefined): R | undefined
+  /** As `Requests.readThen` does. For `restart`, see `RequestOptions.Begin`. */
+  begin(
+    requests: Requests.Requests,
+    reads: ReadMode | undefined,
+    answer: (result: Either.Either<R, E>) => void,
+    restart: () => void
+  ): Pending<E> | undefined
+}
+
+export interface Call<A, E> {
+  readonly request: Request<unknown, E>
+  /** Runs outside the node's turn, because it may call a schema of the application. */
+  finish(reply: unknown): Either.Either<A, E>
+}
+
+/** A call, unless its arguments are invalid. */
+export type Checked<A, E> = Either.Either<Call<A, E>, Invalid>
+
+/** For a method that needs no request with some arguments, or more than one. */
+export type OrEffect<A, E> = Either.Either<Call<A, E> | Effect.Effect<A, E>, Invalid>
+
+export const isCall = <A, E>(found: Call<A, E> | Effect.Effect<A, E>): found is Call<A, E> =>
+  "request" in found
+
+export const make = <R, A, E, E2 = never>(
+  request: Request<R, E>,
+  finish: (reply: R) => Either.Either<A, E2>
+): Call<A, E | E2> => ({ request, finish })
+
+/** A class, because the closures of an object would cost as much as a direct read. */
+class Lookup implements Request<Fetched, ReadError> {
+  readonly kind = "Read"
+  readonly #query: Fetch
+
+  constructor(keys: ReadonlyArray<Key>) {
+    this.#query = { _tag: "Fetch", keys, purpose: "Lookup" }
+  }
+
+  name(): string {
+    return Traces.nameOfQuery(this.#query)
+  }
+
+  now(requests: Requests.Requests, reads: ReadMode | undefined): Fetched | undefined {
+    return requests.readNow(this.#query, reads, true)
+  }
+
+  begin(
+    requests: Requests.Requests,
+    reads: ReadMode | undefined,
+    answer: (result: Either.Either<Fetched, ReadError>) => void
+  ): Pending<ReadError> | undefined {
+    return requests.readThen(this.#query, reads, answer, true)
+  }
+}
+
+/** Reads keys, after this program's earlier writes of them. */
+export const lookup = <A>(
+  keys: ReadonlyArray<Key>,
+  finish: (fetched: Fetched) => Either.Either<A, Invalid>
+): Call<A, ReadError> => make(new Lookup(keys), finish)
+
+/** Replicates a command. An error reply of the command becomes a failure. */
+export const write = <A>(
+  command: Uint8Array,
+  convert: (applied: Applied) => A,
+  options?: Requests.WriteOptions
+): Call<A, WriteError> =>
+  make<Applied, A, WriteError>(
+    {
+      kind: "Write",
+      name: () => Traces.nameOfWrite(command),
+      begin: (requests, _, answer) => requests.writeThen(command, answer, options)
+    },
+    (applied) => Either.right(convert(applied))
+  )
+
+/** Converts the result of a call. */
+export const andThen = <A, E, B, E2>(
+  self: Checked<A, E>,
+  convert: (result: A) => Either.Either<B, E2>
+): Checked<B, E | E2> =>
+  Either.map(self, ({ finish, request }) => ({
+    request,
+    finish: (reply) => Either.flatMap(finish(reply), convert)
+  }))
+
+export const map = <A, E, B>(self: Checked<A, E>, convert: (result: A) => B): Checked<B, E> =>
+  andThen(self, (result) => Either.right(convert(result)))
+
+/** Sends the request of a call, within the `timeout` of the calling effect. Makes no trace. */
+export const send = <R, E>(
+  requests: Requests.Requests,
+  request: Request<R, E>,
+  reads: ReadMode | undefined
+): Effect.Effect<R, E> =>
+  RequestOptions.wait<R, E>(
+    request.kind,
+    (answer, options, restart) => request.begin(requests, reads ?? options.reads, answer, restart)
+  )
+
+/** A direct read is one step of the fiber, because a step takes about as long as the read. */
+export const run = <A, E extends Traces.Tagged>(
+  requests: Requests.Requests,
+  checked: OrEffect<A, E>,
+  reads?: ReadMode
+): Effect.Effect<A, E | Invalid> => {
+  if (Either.isLeft(checked)) return Effect.fail(checked.left)
+  if (!isCall(checked.right)) return checked.right
+  const mode = Arguments.reads(reads)
+  if (Either.isLeft(mode)) return Effect.fail(mode.left)
+  const { finish, request } = checked.right
+  return Effect.withFiberRuntime((fiber) => {
+    const direct = request.now?.(requests, mode.right ?? RequestOptions.optionsOf(fiber).reads)
+    if (direct !== undefined) return finish(direct)
+    const sent = send(requests, request, mode.right)
+    return Effect.flatMap(Traces.traced(() => request.name(), sent), finish)
+  })
+}
+
+/** Checks the arguments of a call, and runs it on the service `RaftCache`. */
+export const ofService = <A, E extends Traces.Tagged>(
+  checked: () => OrEffect<A, E>,
+  reads?: ReadMode
+): Effect.Effect<A, E | Invalid, RaftCache> =>
+  Effect.flatMap(Requests.ofService, (requests) => run(requests, checked(), reads))

@@ -1,0 +1,110 @@
+/** Sends a write, and converts its outcome to a result or to an error of CacheError.ts. */
+import { Effect, Either } from "effect"
+import type { Unserved, Withdraw, WriteOutcome, Written } from "../access/Access.js"
+import * as Command from "../contract/Command.js"
+import * as EncodedReply from "../contract/replies/EncodedReply.js"
+import * as AsyncContext from "../live/AsyncContext.js"
+import * as Arguments from "./Arguments.js"
+import type { Invalid } from "./CacheError.js"
+import * as CacheError from "./CacheError.js"
+import { UnknownOutcome } from "./CacheError.js"
+import type { WriteError } from "./CacheService.js"
+import type { Pending } from "./RequestOptions.js"
+import * as RequestOptions from "./RequestOptions.js"
+
+/** A command that the cluster has applied. */
+export interface Applied extends Pick<Written, "index" | "revision"> {
+  readonly answer: EncodedReply.Decoded
+}
+
+export const NO_ANSWER = "no answer within the timeout of the call. Try again, or raise the timeout"
+
+const LATE = "the write timed out. It may have been applied, or may still be applied"
+
+const REPLY_LOST = "the write was applied, but its large reply was lost with the connection, or " +
+  "did not fit the node's memory. Read the keys again"
+
+const tooLong = ({ length }: Uint8Array): Invalid | undefined =>
+  length > Command.LIMIT_BYTES
+    ? Arguments.tooLarge("the request", length, Command.LIMIT_BYTES)
+    : undefined
+
+const doneOf = (outcome: WriteOutcome): Either.Either<Written, WriteError> => {
+  switch (outcome._tag) {
+    case "Done":
+      return Either.right(outcome)
+    case "Refused":
+    case "Rejected":
+      return Either.left(CacheError.ofFailure(outcome))
+    case "UnknownOutcome":
+      return Either.left(new UnknownOutcome({ message: LATE }))
+    case "ReplyLost":
+      return Either.left(new UnknownOutcome({ message: REPLY_LOST }))
+  }
+}
+
+export type Write = (
+  command: Uint8Array,
+  answer: (outcome: WriteOutcome) => void
+) => Withdraw | void
+
+const pendingWrite = (withdraw: Withdraw | void): Pending<WriteError> => {
+  let refusal: Unserved | undefined
+  return {
+    cancel: () => void (refusal ??= withdraw?.()),
+    late: () =>
+      refusal
+        ? CacheError.unavailable({
+          ...refusal,
+          message: refusal.message ?? NO_ANSWER,
+          timedOut: true
+        })
+        : new UnknownOutcome({ message: LATE, timedOut: true })
+  }
+}
+
+/** Replicates a command, and leaves its reply encoded. Otherwise like `Requests.writeThen`. */
+export const replicateThen = (
+  write: Write,
+  command: Uint8Array,
+  answer: (result: Either.Either<Written, WriteError>) => void
+): Pending<WriteError> | undefined => {
+  const refusal = tooLong(command)
+  if (refusal !== undefined) return void answer(Either.left(refusal))
+  return pendingWrite(write(command, (outcome) => answer(doneOf(outcome))))
+}
+
+/**
+ * Replicates a command, with the time limit of the calling effect. `applied` converts the outcome
+ * as soon as it is known.
+ */
+export const replicate = <A>(
+  write: Write,
+  command: Uint8Array,
+  applied: (outcome: Written) => Effect.Effect<A, WriteError>
+): Effect.Effect<A, WriteError> =>
+  RequestOptions.wait<A, WriteError>("Write", (answer) => {
+    const convert = AsyncContext.bind((result: Either.Either<Written, WriteError>) =>
+      answer(Either.match(result, { onLeft: Effect.fail, onRight: applied }))
+    )
+    return replicateThen(write, command, convert)
+  })
+
+export const decoded = (written: Written): Either.Either<Applied, WriteError> => {
+  const answer = EncodedReply.read(written.answer)
+  return answer._tag === "Error"
+    ? Either.left(CacheError.ofLongAnswer(answer.message))
+    : Either.right({ answer, index: written.index, revision: written.revision })
+}
+
+const NO_REPLIES = Uint8Array.of(EncodedReply.ARRAY, 0)
+
+/**
+ * The cluster keeps every short reply, and a transaction that was refused, was undone or met a
+ * changed key has a short one. So a reply that was too long to keep proves that all commands ran.
+ */
+export const withoutReplies = (write: Write): Write => (command, answer) =>
+  write(command, (outcome) =>
+    answer(
+      outcome._tag === "ReplyLost" ? { ...outcome, _tag: "Done", answer: NO_REPLIES } : outcome
+    ))

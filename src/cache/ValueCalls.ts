@@ -1,0 +1,112 @@
+/** The calls (Call.ts) behind the functions of Values.ts, and behind `publish`. */
+import type { Clock } from "effect"
+import { Duration, Effect, Either, Option } from "effect"
+import type { Fetched } from "../access/Access.js"
+import * as Command from "../contract/Command.js"
+import * as Key from "../contract/Key.js"
+import * as Arguments from "./Arguments.js"
+import type {
+  DurationInput,
+  ReadError,
+  Revision,
+  TtlOption,
+  Value,
+  WriteError,
+  WriteOptions
+} from "./CacheService.js"
+import * as Call from "./Call.js"
+import * as CallOptions from "./CallOptions.js"
+import * as KeyRequests from "./KeyRequests.js"
+import * as Requests from "./Requests.js"
+import * as Traces from "./Traces.js"
+
+export const setMany = (
+  entries: Iterable<readonly [key: string, value: Value, options?: WriteOptions]>
+): Call.Checked<Revision, WriteError> =>
+  Either.map(
+    Arguments.entries(entries, Arguments.set),
+    (calls) =>
+      Call.write(Requests.transaction(calls), ({ index }) => index, { ignoresReplies: true })
+  )
+
+export const deleteMany = (keys: Iterable<string>): Call.OrEffect<number, WriteError> =>
+  Either.map(
+    Arguments.keys(keys, Arguments.key),
+    (checked) =>
+      checked.length === 0 ? Effect.succeed(0) : Call.write(
+        // The keys are not passed as arguments of a function, because the stack limits their number.
+        Command.encodeCall(Command.words("del").concat(checked.map(Key.toBytes))),
+        ({ answer }) => answer._tag === "Integer" ? Number(answer.value) : 0
+      )
+  )
+
+export const setIfAbsent = (
+  name: string,
+  value: Value,
+  options?: TtlOption
+): Call.Checked<boolean, WriteError> =>
+  CallOptions.check(options, CallOptions.write).pipe(
+    Either.flatMap(({ ttl }) => Arguments.write(name, value, { ttl })),
+    Either.map(({ key, words }) =>
+      Call.write(Requests.ifRevision(key, 0, words), ({ answer }) => answer._tag === "List")
+    )
+  )
+
+export const expire = (name: string, ttl: DurationInput): Call.Checked<boolean, WriteError> =>
+  Either.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) => {
+    // Send EXISTS, too, because PERSIST does not say whether a key without a TTL exists.
+    const change = millis === Infinity
+      ? Command.words("persist", key)
+      : Command.words("pexpire", key, String(millis))
+    return Call.write(
+      Requests.transaction([Command.words("exists", key), change]),
+      ({ answer }) => answer._tag === "List" && KeyRequests.isOne(answer.items[0])
+    )
+  })
+
+export const ttl = (
+  requests: Requests.Requests,
+  clock: Clock.Clock,
+  name: string
+): Call.Checked<Option.Option<Duration.Duration>, ReadError> =>
+  Either.map(Arguments.key(name), (key) => {
+    const query = { _tag: "Fetch", keys: [key], purpose: "Peek" } as const
+    const request: Call.Request<Fetched, ReadError> = {
+      kind: "Read",
+      name: () => Traces.nameOfQuery(query),
+      // A read that names its mode passes a near cache.
+      begin: (_, reads, answer) => requests.readThen(query, reads ?? requests.reads, answer, true)
+    }
+    return Call.make(request, (fetched) => {
+      const nowMillis = Requests.nowOf(requests, fetched, clock)
+      return Either.right(Option.map(
+        Option.fromNullable(fetched.found[0]),
+        ({ expiresAtMillis = Infinity }) =>
+          Duration.millis(Math.max(0, expiresAtMillis - nowMillis))
+      ))
+    })
+  })
+
+const touch = (key: Key.Key, ttlMillis: number): Uint8Array => {
+  if (ttlMillis === 0) return Requests.call("getdel", key)
+  return ttlMillis === Infinity
+    ? Requests.call("getex", key, "persist")
+    : Requests.call("getex", key, "px", String(ttlMillis))
+}
+
+export const getAndTouch = (
+  name: string,
+  ttl: DurationInput
+): Call.Checked<Option.Option<string>, WriteError> =>
+  Either.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) =>
+    Call.write(
+      touch(key, millis),
+      ({ answer }) =>
+        answer._tag === "Bulk" ? Option.some(KeyRequests.textOf(answer)) : Option.none()
+    ))
+
+export const publish = (name: string, message: string): Call.Checked<void, WriteError> =>
+  Either.map(
+    Arguments.publish(name, message),
+    (words) => Call.write(Command.encodeCall(words), () => {})
+  )
