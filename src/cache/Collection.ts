@@ -16,10 +16,10 @@ import * as CollectionCodec from "./CollectionCodec.js"
 import * as GetOrSet from "./GetOrSet.js"
 import * as KeyRequests from "./KeyRequests.js"
 import * as Keys from "./Keys.js"
+import * as Modifications from "./Modifications.js"
 import * as StoredJson from "./StoredJson.js"
 import type * as Traces from "./Traces.js"
 import type { Transaction } from "./Transaction.js"
-import * as Transactions from "./Transaction.js"
 import * as ValueCalls from "./ValueCalls.js"
 
 /** A schema that decodes values to `A` and needs no services. */
@@ -138,24 +138,37 @@ const inside = <A>({ nameOf, read, write }: Converter<A>): Collection<A>["in"] =
   delete: (key) => tx.delete(Arguments.orThrow(nameOf(key)))
 })
 
-const modify =
-  <A>({ nameOf, read, write }: Converter<A>): Collection<A>["modify"] => (key, change) =>
-    Transactions.transaction((tx) =>
-      Either.gen(function*() {
-        yield* Arguments.callback("the change", change)
-        const before = yield* read(key)(tx.get(yield* nameOf(key)))
-        if (Option.isNone(before)) return before
-        const changed = change(before.value)
-        if (Predicate.isPromiseLike(changed)) {
-          // Prevent an unhandled rejection: the result of this promise is not used.
-          changed.then(undefined, () => {})
-          return yield* Arguments.invalid(ASYNCHRONOUS)
-        }
-        const { name, options, text, value } = yield* write(key, changed, { keepTtl: true })
-        tx.set(name, text, options)
-        return Option.some(value)
-      })
-    )
+const changeOf =
+  <A>(
+    { read, write }: Converter<A>,
+    key: string,
+    name: string,
+    change: (value: A) => A
+  ): Modifications.Change<Option.Option<A>, Invalid | Undecodable> =>
+  (stored) =>
+    Either.gen(function*() {
+      const entry = yield* KeyRequests.entryOf(name, stored)
+      const before = yield* read(key)(Option.map(entry, KeyRequests.textOf))
+      if (Option.isNone(before)) return { result: before }
+      const changed = change(before.value)
+      if (Predicate.isPromiseLike(changed)) {
+        // Prevent an unhandled rejection: the result of this promise is not used.
+        changed.then(undefined, () => {})
+        return yield* Arguments.invalid(ASYNCHRONOUS)
+      }
+      const { text, value } = yield* write(key, changed, { keepTtl: true })
+      return { result: Option.some(value), value: yield* Arguments.value(text) }
+    })
+
+export const modifyCall = <A>(converter: Converter<A>, key: string, change: (value: A) => A) =>
+  Either.flatMap(
+    Either.flatMap(Arguments.callback("the change", change), () => converter.nameOf(key)),
+    (name) =>
+      Either.map(
+        Arguments.key(name),
+        (checked) => Modifications.call(checked, changeOf(converter, key, name, change))
+      )
+  )
 
 const ASYNCHRONOUS = "the function of `modify` returned a promise, but it must be synchronous. " +
   "Wait for other systems before or after the call"
@@ -253,7 +266,7 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
       ),
     getAndTouch: (key, given = ttl) =>
       given === undefined ? get(key) : run(calls.getAndTouch(key, given)),
-    modify: modify(converter),
+    modify: (key, change) => run(modifyCall(converter, key, change)),
     getOrSet: (key, make, given) => GetOrSet.getOrSetWith(() => getOrSetCall(key, given), make),
     in: inside(converter)
   }

@@ -7,6 +7,7 @@ import type * as Key from "../contract/Key.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { Entry, Types, Value, WriteOptions } from "./CacheService.js"
+import type { Use } from "./Conflicts.js"
 import * as KeyRequests from "./KeyRequests.js"
 
 /**
@@ -19,7 +20,7 @@ export interface Transaction extends Interfaces.Transaction<Types> {}
 /** The keys at one moment. */
 export type View = (key: Key.Key) => Found | undefined
 
-class Draft implements Transaction {
+export class Draft implements Transaction {
   readonly now: number
   readonly calls: Array<Command.Words> = []
   /** The revision of each key that was read. */
@@ -39,6 +40,12 @@ class Draft implements Transaction {
    */
   end(): void {
     this.#view = undefined
+  }
+
+  /** How it has used each key. */
+  *uses(): Generator<readonly [Key.Key, Use]> {
+    for (const key of this.revisions.keys()) yield [key, this.#written.has(key) ? "Both" : "Read"]
+    for (const key of this.#written.keys()) if (!this.revisions.has(key)) yield [key, "Write"]
   }
 
   readonly get = (name: string) => Option.map(this.#entry(name), KeyRequests.textOf)

@@ -58,9 +58,6 @@ export const compute = <A>(
     () => Effect.promise((signal) => pending.compute(async () => make(signal)))
   )
 
-export const optional = <A, E, R>(effect: Effect.Effect<Option.Option<A>, E, R>) =>
-  Effect.map(effect, Option.getOrUndefined)
-
 export const optionals = <A>(values: ReadonlyArray<Option.Option<A>>): Array<A | undefined> =>
   values.map(Option.getOrUndefined)
 

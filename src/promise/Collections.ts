@@ -6,9 +6,9 @@ import { Option } from "effect"
 import * as Forms from "../cache/CallOptions.js"
 import * as Collections from "../cache/Collection.js"
 import type * as Calls from "./Calls.js"
-import { optional, optionals, orThrow } from "./Calls.js"
+import { optionals, orThrow } from "./Calls.js"
 import * as FastPaths from "./FastPaths.js"
-import { call } from "./FastPaths.js"
+import { call, optional } from "./FastPaths.js"
 import type { Collection, RaftCache } from "./PromiseCache.js"
 import * as StandardSchema from "./StandardSchema.js"
 import * as Transactions from "./Transactions.js"
@@ -23,7 +23,7 @@ const inside = <A>(collection: Collections.Collection<A>): Collection<A>["in"] =
 }
 
 export const make =
-  ({ follow, iterate, run }: Calls.Calls, parts: FastPaths.Parts): RaftCache["collection"] =>
+  ({ follow, iterate }: Calls.Calls, parts: FastPaths.Parts): RaftCache["collection"] =>
   (schema, options) => {
     const older = Object.entries(options?.older ?? {})
       .map(([version, schema]) => [version, StandardSchema.toEffect(schema)] as const)
@@ -42,7 +42,7 @@ export const make =
         call(
           parts,
           () =>
-            FastPaths.optional(
+            optional(
               ttl === undefined ? converter.valueLookup(key) : calls.getAndTouch(key, ttl)
             ),
           options,
@@ -56,7 +56,12 @@ export const make =
         call(parts, () => calls.setMany(entries), options, Forms.setMany),
       delete: (key, options) => call(parts, () => calls.delete(key), options, Forms.plain),
       modify: (key, change, options) =>
-        run(optional(collection.modify(key, change)), options, Forms.modify),
+        call(
+          parts,
+          () => optional(Collections.modifyCall(converter, key, change)),
+          options,
+          Forms.modify
+        ),
       getOrSet: FastPaths.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),
       entries: (prefix, options) => iterate(collection.entries(prefix), options, Forms.read),
       changes: (options) => follow(collection.changes(Forms.own(options)), options),

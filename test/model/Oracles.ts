@@ -70,8 +70,9 @@ const stepsOf = (call: Call, { phase }: Round): Array<Call> => {
 const mustPrecede = (first: Call, second: Call): boolean => {
   if (first.begin >= second.begin || second.input.reads === "stale") return false
   if (isOrderedWrite(first) && isOrderedWrite(second)) return true
-  if (first.result === undefined) return false
   const sharesKey = first.input.used.some((key) => second.input.used.includes(key))
+  if (first.name === "modify" && second.name === "modify" && sharesKey) return true
+  if (first.result === undefined) return false
   return first.end < second.begin || (isOrderedWrite(first) && second.kind === "read" && sharesKey)
 }
 

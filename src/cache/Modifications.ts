@@ -1,0 +1,258 @@
+/**
+ * The calls of `modify` that wait for one key share a transaction, in the order of the calls: one
+ * read, then each call's change on the result of the one before, and one write of the last value.
+ * With a transaction each, all but one would conflict, and would then be repeated one at a time.
+ */
+import { Either } from "effect"
+import type { Cancel, Fetched, Found } from "../access/Access.js"
+import * as Command from "../contract/Command.js"
+import type { Key } from "../contract/Key.js"
+import * as AsyncContext from "../live/AsyncContext.js"
+import type { ReadMode } from "../node/Node.js"
+import * as CacheError from "./CacheError.js"
+import type { WriteError } from "./CacheService.js"
+import * as Call from "./Call.js"
+import type { Pending } from "./RequestOptions.js"
+import * as Requests from "./Requests.js"
+
+type Stored = Pick<Found, "revision" | "value"> | undefined
+
+/** Without a `value` in its result, nothing is to be written. It may throw. */
+export type Change<A, E> = (
+  stored: Stored
+) => Either.Either<{ readonly result: A; readonly value?: Uint8Array }, E>
+
+/** The changes of a batch block the process, so those that do not fit wait for the next one. */
+const BATCH_MILLIS = 3
+
+/** One run of a change. */
+interface Step {
+  readonly value?: Uint8Array | undefined
+  /** Gives the caller what the change has returned or thrown. */
+  readonly succeed: () => void
+}
+
+interface Caller {
+  readonly mode: ReadMode
+  readonly run: (stored: Stored) => Step
+  readonly fail: (error: WriteError) => void
+  /** Starts the `timeout` of the call again. */
+  readonly restart: () => void
+}
+
+interface Place {
+  readonly arrival: number
+  stopDeadline?: Cancel
+  /** Whether `requestTimeout` has passed while its change was being written. */
+  isLate?: true
+}
+
+/** A read, and the write that depends on it. */
+interface Attempt {
+  /** The last caller that may use the read. */
+  readonly upTo: number
+  /** Undefined after a conflict, when the read is current for all of these callers. */
+  readonly mode: ReadMode | undefined
+  leaveTurn?: Cancel
+  pending?: Pending<WriteError> | undefined
+  /** Is set once the write has begun. */
+  batch?: ReadonlyMap<Caller, Step>
+}
+
+/** The callers that wait for one key. */
+class Line {
+  readonly #requests: Requests.Requests
+  readonly #key: Key
+  readonly #onEmpty: () => void
+  readonly #callers = new Map<Caller, Place>()
+  #arrivals = 0
+  #attempt: Attempt | undefined
+
+  constructor(requests: Requests.Requests, key: Key, onEmpty: () => void) {
+    this.#requests = requests
+    this.#key = key
+    const unwatch = requests.lifetime.onEnd(() => this.#attempt?.batch ?? this.#stop())
+    this.#onEmpty = () => {
+      unwatch()
+      onEmpty()
+    }
+  }
+
+  add(caller: Caller): Pending<WriteError> {
+    const place = { arrival: ++this.#arrivals }
+    this.#callers.set(caller, place)
+    if (place.arrival === 1) this.#begin(undefined)
+    // A request has that limit by itself, so a lone caller needs no timer.
+    if (place.arrival > 1 || this.#attempt?.pending === undefined) this.#mindDeadline(caller)
+    let error: WriteError | undefined
+    return {
+      cancel: () => error ??= this.#drop(caller),
+      late: () => error ?? Requests.late(this.#requests.local?.node)
+    }
+  }
+
+  /** Begins an attempt for the callers that are there, or for those of one that has conflicted. */
+  #begin(conflicted: Attempt | undefined): void {
+    const [first] = this.#callers.keys()
+    if (first === undefined) return this.#onEmpty()
+    const { access, askThen, conflicts } = this.#requests
+    const attempt: Attempt = this.#attempt = conflicted === undefined
+      ? { upTo: this.#arrivals, mode: first.mode }
+      : { upTo: conflicted.upTo, mode: undefined }
+    const query = { _tag: "Fetch", keys: [this.#key], purpose: "Use" } as const
+    const isCurrent = conflicted !== undefined
+    const read = (): void =>
+      void (attempt.pending = askThen<Fetched>(
+        (mode, answer) => access.read(query, { mode, isCurrent }, answer),
+        attempt.mode ?? "linearizable",
+        // The changes are functions of the application, which must not run in the node's turn.
+        (fetched) =>
+          this.#requests.loading.afterIo(() =>
+            this.#attempt === attempt && this.#change(attempt, fetched)
+          )
+      ))
+    attempt.leaveTurn = conflicts.join([[this.#key, "Both"]], read)
+  }
+
+  /** Runs the changes of the first callers that have asked for such a read before it began. */
+  #change(attempt: Attempt, fetched: Either.Either<Fetched, WriteError>): void {
+    const { nowMillis } = this.#requests
+    const endMillis = nowMillis() + BATCH_MILLIS
+    const found = Either.getOrUndefined(fetched)?.found[0]
+    const revision = found?.revision ?? 0
+    const batch = new Map<Caller, Step>()
+    let value: Uint8Array | undefined
+    for (const [caller, { arrival }] of this.#callers) {
+      if (arrival > attempt.upTo || caller.mode !== (attempt.mode ?? caller.mode)) break
+      if (Either.isLeft(fetched)) {
+        this.#end(caller, () => caller.fail(fetched.left))
+        continue
+      }
+      const step = caller.run(value === undefined ? found : { revision, value })
+      value = step.value ?? value
+      // A result that depends on an earlier change must wait until that is committed.
+      if (value === undefined) this.#end(caller, step.succeed)
+      else batch.set(caller, step)
+      if (nowMillis() >= endMillis) break
+    }
+    if (this.#attempt !== attempt) return
+    // A change may have aborted a call of the batch.
+    const isWhole = batch.keys().every((caller) => this.#callers.has(caller))
+    if (value === undefined || !isWhole) return this.#next()
+    const words = Command.words("set", this.#key, value, "keepttl")
+    this.#write(attempt, batch, Requests.ifRevision(this.#key, revision, words))
+  }
+
+  #write(attempt: Attempt, batch: ReadonlyMap<Caller, Step>, command: Uint8Array): void {
+    attempt.batch = batch
+    for (const caller of batch.keys()) caller.restart()
+    attempt.pending = this.#requests.writeThen(command, (result) => {
+      if (this.#attempt !== attempt) return
+      const hasConflict = Either.isRight(result) && result.right.answer._tag !== "List"
+      for (const [caller, step] of batch) {
+        if (Either.isLeft(result)) this.#end(caller, () => caller.fail(result.left))
+        else if (hasConflict) this.#retry(caller)
+        else this.#end(caller, step.succeed)
+      }
+      this.#next(hasConflict ? attempt : undefined)
+    })
+  }
+
+  #retry(caller: Caller): void {
+    const place = this.#callers.get(caller)
+    if (place === undefined) return
+    if (place.isLate) return this.#end(caller, () => caller.fail(CacheError.conflicts()))
+    caller.restart()
+    this.#mindDeadline(caller)
+  }
+
+  /** The next attempt begins later, so that callers which have just got their result can join it. */
+  #next(conflicted?: Attempt): void {
+    const attempt = this.#attempt
+    this.#attempt = undefined
+    attempt?.leaveTurn?.()
+    if (this.#requests.lifetime.end !== undefined) this.#stop()
+    this.#requests.loading.afterIo(() => this.#begin(conflicted))
+  }
+
+  #stop(): void {
+    const error = CacheError.unavailable({ reason: "Stopping" })
+    for (const caller of this.#callers.keys()) this.#end(caller, () => caller.fail(error))
+  }
+
+  #end(caller: Caller, answer?: () => void): void {
+    this.#callers.get(caller)?.stopDeadline?.()
+    if (this.#callers.delete(caller)) answer?.()
+  }
+
+  /**
+   * Takes out a caller that has stopped waiting. If its write has not left the process, that is
+   * taken back, and the others try again. Returns the error of its write, if it has one.
+   */
+  #drop(caller: Caller): WriteError | undefined {
+    this.#end(caller)
+    if (this.#attempt === undefined) return undefined
+    const { batch, pending } = this.#attempt
+    if (batch === undefined ? this.#callers.size > 0 : !batch.has(caller)) return undefined
+    pending?.cancel()
+    const error = batch && pending?.late()
+    if (error?._tag !== "UnknownOutcome") this.#next()
+    return error
+  }
+
+  #mindDeadline(caller: Caller): void {
+    const { afterTimeout, hasLeader } = this.#requests
+    const place = this.#callers.get(caller)!
+    place.stopDeadline ??= afterTimeout(() => {
+      if (this.#attempt?.batch?.has(caller) === true) return void (place.isLate = true)
+      this.#drop(caller)
+      caller.fail(
+        hasLeader() ? CacheError.conflicts() : CacheError.unavailable({ reason: "NoLeader" })
+      )
+    })
+  }
+}
+
+/** By cache, and by key. */
+const linesOf = new WeakMap<Requests.Requests, Map<Key, Line>>()
+
+const join = (requests: Requests.Requests, key: Key, caller: Caller): Pending<WriteError> => {
+  const { gate, lifetime, loading, local } = requests
+  const refusal = lifetime.end ? { reason: "Stopping" as const } : gate.refusal(caller.mode)
+  if (refusal !== undefined) {
+    loading.afterIo(() => caller.fail(CacheError.unavailable(refusal)))
+    return { cancel: () => {}, late: () => Requests.late(local?.node) }
+  }
+  const lines = linesOf.get(requests) ?? linesOf.set(requests, new Map()).get(requests)!
+  if (!lines.has(key)) lines.set(key, new Line(requests, key, () => lines.delete(key)))
+  return lines.get(key)!.add(caller)
+}
+
+/** Replaces the value of a key, and keeps its TTL. `change` runs in the context of the caller. */
+export const call = <A, E>(key: Key, change: Change<A, E>): Call.Call<A, E | WriteError> =>
+  Call.make<() => Either.Either<A, E>, A, WriteError, E>({
+    // An interrupted call must not leave its change in the line.
+    kind: "Read",
+    name: () => "MULTI",
+    begin: (requests, reads, answer, restart) => {
+      const inContext = AsyncContext.current()
+      const ending = (outcome: () => Either.Either<A, E>) => () => answer(Either.right(outcome))
+      const run = (stored: Stored): Step => {
+        try {
+          const changed = inContext(() => change(stored))
+          return {
+            value: Either.getOrUndefined(changed)?.value,
+            succeed: ending(() => Either.map(changed, ({ result }) => result))
+          }
+        } catch (error) {
+          return {
+            succeed: ending(() => {
+              throw error
+            })
+          }
+        }
+      }
+      const fail = (error: WriteError): void => answer(Either.left(error))
+      return join(requests, key, { mode: reads ?? requests.reads, run, fail, restart })
+    }
+  }, (outcome) => outcome())
