@@ -10,6 +10,7 @@ import { join } from "node:path"
 const FILES = new Map([
   ["bulk", "bulk.mjs"],
   ["caching", "../libraries/caching.mjs"],
+  ["calls", "calls.mjs"],
   ["catch-up", "catch-up.mjs"],
   ["clients", "../libraries/recipes/bench.mjs"],
   ["commands", "commands.mjs"],

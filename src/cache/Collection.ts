@@ -35,6 +35,15 @@ export interface Collection<A>
   extends Interfaces.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
 {}
 
+const lookUpAll = <A>(
+  names: ReadonlyArray<string>,
+  read: (name: string) => (text: Option.Option<string>) => Either.Either<A, Undecodable>
+) =>
+  Call.andThen(
+    KeyRequests.textsLookup(names),
+    (texts) => Either.all(texts.map((text, at) => read(names[at]!)(text)))
+  )
+
 /** Checks the arguments of a collection's functions, and converts them to those of the cache's. */
 export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A>) => {
   const options = CallOptions.check(given, CallOptions.collection)
@@ -57,13 +66,20 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
       (error) =>
         Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)(error)
     )
+  /** Does without `Either.gen`, which would take longer than to encode a small value. */
   const write = (key: string, value: A, given?: WriteOptions) =>
-    Either.gen(function*() {
-      const name = yield* nameOf(key)
-      const own = yield* CallOptions.check(given, CallOptions.write)
-      const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
-      return { name, options, ...yield* encode(name, value) }
-    })
+    Either.flatMap(
+      Either.all([nameOf(key), CallOptions.check(given, CallOptions.write)]),
+      ([name, own]) => {
+        const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
+        return Either.map(encode(name, value), (stored) => ({
+          name,
+          options,
+          text: stored.text,
+          stored
+        }))
+      }
+    )
   const read = (key: string) => (text: Option.Option<string>) =>
     Option.match(text, {
       onNone: () => Either.right(Option.none<A>()),
@@ -83,16 +99,6 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
         }
       )
     })
-  const valuesLookup = (keys: Iterable<string>) =>
-    Either.flatMap(
-      Arguments.keys(keys, nameOf),
-      (names) =>
-        Call.andThen(
-          KeyRequests.textsLookup(names),
-          (texts) =>
-            Either.all(texts.map((text, at) => read(names[at]!.slice(prefix.length))(text)))
-        )
-    )
   return {
     ...codec,
     getOrSetCall,
@@ -103,7 +109,11 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
     write,
     valueLookup: (key: string) =>
       Call.andThen(Either.flatMap(nameOf(key), KeyRequests.textLookup), read(key)),
-    valuesLookup
+    valuesLookup: (keys: Iterable<string>) =>
+      Either.flatMap(
+        Arguments.keys(keys, nameOf),
+        (names) => lookUpAll(names, (name) => read(name.slice(prefix.length)))
+      )
   }
 }
 
@@ -156,7 +166,7 @@ const changeOf =
         changed.then(undefined, () => {})
         return yield* Arguments.invalid(ASYNCHRONOUS)
       }
-      const { text, value } = yield* write(key, changed, { keepTtl: true })
+      const { stored: { text, value } } = yield* write(key, changed, { keepTtl: true })
       return { result: Option.some(value), value: yield* Arguments.value(text) }
     })
 

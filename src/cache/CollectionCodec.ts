@@ -24,7 +24,9 @@ const VERSIONED = /^(\d+);([^]*)$/
 
 /** The left side says what is wrong. `Schema.parseJson` takes longer than a small schema itself. */
 const decoderOf = <A>(schema: SchemaOf<A>): (json: string) => Either.Either<A, string> => {
-  const decode = Schema.decodeUnknownEither(schema)
+  const decode = schema.ast === Schema.Unknown.ast
+    ? (data: unknown) => Either.right(data as A)
+    : Schema.decodeUnknownEither(schema)
   return (json) =>
     Either.flatMap(
       Either.try({ try: (): unknown => JSON.parse(json), catch: String }),
@@ -51,7 +53,16 @@ export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<
   return {
     encode: (value) =>
       Number.isSafeInteger(Number(write)) && write >= 0
-        ? Either.map(encode(value), ({ text, value }) => ({ text: mark + text, value }))
+        ? Either.map(
+          encode(value),
+          (stored) =>
+            mark === "" ? stored : {
+              text: mark + stored.text,
+              get value() {
+                return stored.value
+              }
+            }
+        )
         : Arguments.invalid(`version: ${Arguments.show(write)} is not a whole number`),
     isOlder: (text) => Number(VERSIONED.exec(text)?.[1] ?? FIRST) < version,
     decode: (key, text) => {

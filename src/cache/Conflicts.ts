@@ -27,7 +27,7 @@ export class Conflicts {
   /** The last group of each key. */
   readonly #queues = new Map<Key, Group>()
 
-  /** Calls `begin` when it is the retry's turn, which may be now. The result ends the turn or the wait. */
+  /** Calls `begin` at the retry's turn, which may be now. The result ends the turn or the wait. */
   join(uses: Iterable<readonly [Key, Use]>, begin: () => void): Cancel {
     const retry: Retry = { blocked: 0, begin }
     const places = Array.from(uses, ([key, use]) => {

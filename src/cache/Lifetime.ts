@@ -1,7 +1,8 @@
 /**
  * The end of a node, as the application sees it. A request has a deadline, but a stream, a lease or
  * a computation has none, so it must end with the node: quietly if the application has closed the
- * node, and with an error if the node was removed or its disk has failed.
+ * node, and with an error if the node was removed or its disk has failed. The time for which a
+ * lease is held is such a lifetime, too.
  */
 import type { Scope } from "effect"
 import { Cause, Effect, Exit, Fiber, Predicate } from "effect"
@@ -26,6 +27,13 @@ export class Lifetime {
     this.#end === undefined ? Effect.void : refusal(this.#end)
   )
 
+  /** Waits for the end. */
+  get ended(): Effect.Effect<void> {
+    return AsyncContext.keep(
+      Effect.async((resume) => Effect.sync(this.onEnd(() => resume(Effect.void))))
+    )
+  }
+
   /**
    * Calls `listener` when the node ends, or now if it has ended. Returns a function that cancels
    * this.
@@ -38,10 +46,27 @@ export class Lifetime {
 
   /** Runs `self`. If the node ends first, interrupts `self` and fails. */
   bound<A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E | Unavailable, R> {
-    const ending = Effect.async<never, Unavailable>((resume) =>
-      Effect.sync(this.onEnd((end) => resume(refusal(end))))
-    )
-    return Effect.zipRight(this.check, until(self, ending))
+    return Effect.zipRight(this.check, this.until(self, refusal))
+  }
+
+  /**
+   * Runs `self`. If this ends first, interrupts `self`, and fails as `ending` says. Returns only
+   * after `self` has ended, so that it does not run on while the finalizers of the caller release
+   * what it relies on.
+   */
+  until<A, E, R, E2>(
+    self: Effect.Effect<A, E, R>,
+    ending: (end: End) => Effect.Effect<never, E2>
+  ): Effect.Effect<A, E | E2, R> {
+    return AsyncContext.keep(Effect.acquireUseRelease(
+      Effect.fork(Effect.interruptible(self)),
+      (fiber) =>
+        Effect.async<A, E | E2>((resume) => {
+          fiber.addObserver(this.onEnd((end) => resume(ending(end))))
+          fiber.addObserver(() => resume(Fiber.join(fiber)))
+        }),
+      Fiber.interrupt
+    ))
   }
 
   /** Ends the lifetime because the application closes the node. */
@@ -58,22 +83,6 @@ export class Lifetime {
 
 const refusal = (end: End): Effect.Effect<never, Unavailable> =>
   Effect.zipRight(end, CacheError.unavailable({ reason: "Stopping" }))
-
-/**
- * Runs `self`, and interrupts it if `ending` fails first. Returns only after `self` has ended.
- * `Effect.raceFirst` alone does not: if it is interrupted, `self` runs on while the finalizers of
- * the caller release what `self` relies on.
- */
-export const until = <A, E, R, E2>(
-  self: Effect.Effect<A, E, R>,
-  ending: Effect.Effect<never, E2>
-): Effect.Effect<A, E | E2, R> =>
-  AsyncContext.keep(Effect.acquireUseRelease(
-    Effect.fork(Effect.interruptible(self)),
-    (fiber) =>
-      Effect.raceFirst(Effect.interruptible(Fiber.join(fiber)), Effect.interruptible(ending)),
-    Fiber.interrupt
-  ))
 
 const stoppedBy = (cause: Cause.Cause<unknown>): End => {
   const error = Cause.squash(cause)

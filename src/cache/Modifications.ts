@@ -166,7 +166,7 @@ class Line {
     this.#mindDeadline(caller)
   }
 
-  /** The next attempt begins later, so that callers which have just got their result can join it. */
+  /** The next attempt begins later, so that callers which have just got a result can join it. */
   #next(conflicted?: Attempt): void {
     const attempt = this.#attempt
     this.#attempt = undefined

@@ -132,6 +132,33 @@ export const encode = <A, I, R>(
   return (value) => Effect.gen(() => roundTrip(directions, value))
 }
 
+/** Whether JSON brings the data back as it is. False for all that needs a closer look. */
+const isPlain = (data: unknown): boolean => {
+  const parts = [data]
+  while (parts.length > 0) {
+    const part = parts.pop()
+    if (isJsonScalar(part)) continue
+    if (typeof part !== "object" || "toJSON" in part!) return false
+    const prototype: unknown = Object.getPrototypeOf(part)
+    if (prototype === Array.prototype) {
+      for (const item of part as Array<unknown>) parts.push(item)
+    } else if (prototype !== Object.prototype) return false
+    else for (const name in part) parts.push(part[name as never] ?? null)
+  }
+  return true
+}
+
+/** Few writers need the value back. */
+class Unparsed<A> implements Stored<A> {
+  readonly text: string
+  constructor(text: string) {
+    this.text = text
+  }
+  get value(): A {
+    return JSON.parse(this.text)
+  }
+}
+
 /** Like `encode`, for a synchronous schema. */
 export const encodeEither = <A, I>(
   schema: Schema.Schema<A, I>
@@ -143,5 +170,12 @@ export const encodeEither = <A, I>(
   }
   // With these directions, each effect that `roundTrip` yields is an `Either`.
   type Steps = Generator<Utils.YieldWrap<Either.Either<unknown, Invalid>>, Stored<A>, never>
-  return (value) => Either.gen(() => roundTrip(directions, value) as Steps)
+  const checked = (value: A) => Either.gen(() => roundTrip(directions, value) as Steps)
+  if (schema.ast !== Schema.Unknown.ast) return checked
+  // This schema changes nothing, so plain data need not be read back. `stringify` refuses cycles.
+  return (value) =>
+    Either.flatMap(
+      stringify(value),
+      (text) => isPlain(value) ? Either.right(new Unparsed<A>(text)) : checked(value)
+    )
 }

@@ -3,6 +3,13 @@
  */
 import type { Schema } from "./Requests.js"
 
+/** @internal StandardSchema.ts recognizes it. */
+export const UNCHECKED: Schema<never>["~standard"] = Object.freeze({
+  version: 1,
+  vendor: "raftcache",
+  validate: (value: unknown) => ({ value })
+})
+
 /**
  * A schema that accepts any JSON data without validation. Writes of other values, such as a `Date`,
  * are refused.
@@ -11,6 +18,4 @@ import type { Schema } from "./Requests.js"
  * const users = cache.collection(json<{ name: string }>(), { prefix: "user:" })
  * ```
  */
-export const json = <A>(): Schema<A> => ({
-  "~standard": { version: 1, vendor: "raftcache", validate: (value) => ({ value }) }
-})
+export const json = <A>(): Schema<A> => ({ "~standard": UNCHECKED })

@@ -5,6 +5,7 @@
 import type { SchemaAST } from "effect"
 import { ParseResult, Schema } from "effect"
 import type { SchemaOf } from "../cache/Collection.js"
+import { UNCHECKED } from "./Json.js"
 import type { Schema as Standard } from "./Requests.js"
 
 interface Result {
@@ -55,11 +56,13 @@ const attempt =
  * validated when it is read back before the write (cache/StoredJson.ts).
  */
 export const toEffect = <A>(schema: Standard<A>): SchemaOf<A> =>
-  Schema.transformOrFail(Schema.Unknown, Schema.Any as Schema.Schema<A>, {
-    strict: true,
-    decode: attempt((data) => validate(schema, data)),
-    encode: attempt((value: A) => {
-      const encode = schema["~raftcache/encode"]
-      return { value: encode === undefined ? value : encode(value) }
+  schema?.["~standard"] === UNCHECKED && schema["~raftcache/encode"] === undefined ?
+    Schema.Unknown as SchemaOf<A> :
+    Schema.transformOrFail(Schema.Unknown, Schema.Any as Schema.Schema<A>, {
+      strict: true,
+      decode: attempt((data) => validate(schema, data)),
+      encode: attempt((value: A) => {
+        const encode = schema["~raftcache/encode"]
+        return { value: encode === undefined ? value : encode(value) }
+      })
     })
-  })

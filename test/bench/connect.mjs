@@ -1,11 +1,9 @@
 /**
- * `npm run bench -- connect` compares `connect` with ioredis at the same node of the same cluster.
- * It measures the start of a new process, and `get` and `set`, 100 at once. For these, ioredis runs
- * without and with its own pipelining.
+ * `npm run bench -- connect` measures the start of a new process with `connect` and with ioredis.
  * Then it measures the hits of a near cache, one at a time, beside ioredis at one Redis on the same
  * machine, while another process writes other keys.
  *
- *   npm run bench -- connect [--rounds 3] [--only start,node,near]
+ *   npm run bench -- connect [--rounds 3] [--only start,near]
  */
 import IoRedis from "ioredis"
 import { execFileSync } from "node:child_process"
@@ -22,13 +20,12 @@ import { median, row } from "./Table.mjs"
 const { values: flags } = parseArgs({
   options: {
     rounds: { type: "string", default: "3" },
-    only: { type: "string", default: "start,node,near" }
+    only: { type: "string", default: "start,near" }
   }
 })
 
 Processes.need("redis-server")
 
-const AT_ONCE = 100
 const WARM_MILLIS = 500
 const MILLIS = 1_500
 const PREFIX = "k"
@@ -42,11 +39,11 @@ const at = `127.0.0.1:${cluster.nodes[0].redisPort}`
 const cache = await connect({ at })
 await cache.setMany(entries)
 
-const rateOf = async (call, atOnce) => {
+const rateOf = async (call) => {
   const loop = async (next) => {
     for (let key = next(); key !== undefined;) key = next(await call(key))
   }
-  const run = (millis) => measure(loop, { atOnce, millis, prefix: PREFIX })
+  const run = (millis) => measure(loop, { atOnce: 1, millis, prefix: PREFIX })
   await run(WARM_MILLIS)
   return (await run(MILLIS)).perSecond
 }
@@ -86,37 +83,11 @@ const start = async () => {
   }
 }
 
-const operations = {
-  get: (client) => (key) => client.get(key),
-  set: (client) => (key) => client.set(key, VALUE)
-}
-
-const node = async () => {
-  const { id, role } = await cache.status()
-  const { redisPort } = cluster.nodes.find((node) => node.id === id)
-  const others = [false, true].map((enableAutoPipelining) =>
-    new IoRedis(redisPort, "127.0.0.1", { enableAutoPipelining })
-  )
-  console.log(row(`at ${id}, ${role}`, ["connect", "ioredis", "ratio", "pipelined", "ratio"]))
-  for (const [name, operation] of Object.entries(operations)) {
-    await print(name, [0, 0, 2, 0, 2], async () => {
-      const own = await rateOf(operation(cache), AT_ONCE)
-      const figures = [own]
-      for (const other of others) {
-        const rate = await rateOf(operation(other), AT_ONCE)
-        figures.push(rate, own / rate)
-      }
-      return figures
-    })
-  }
-  for (const other of others) other.disconnect()
-}
-
 /** Returns the rate of `get`, and that of the writes which the server at `port` got meanwhile. */
 const besideWrites = async (client, port) => {
   const writer = Processes.start(process.execPath, [WRITER, port, WRITES_PER_SECOND].map(String))
   await writer.said(/writes/)
-  const rate = await rateOf(operations.get(client), 1)
+  const rate = await rateOf((key) => client.get(key))
   await writer.signal("SIGTERM")
   return [rate, Number((await writer.said(/(\d+) a second/))[1])]
 }
@@ -142,7 +113,7 @@ const near = async () => {
   await redis.stop()
 }
 
-for (const name of flags.only.split(",")) await { near, node, start }[name]()
+for (const name of flags.only.split(",")) await { near, start }[name]()
 
 await cache.close()
 await cluster.stop()

@@ -134,8 +134,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Work under a lock begins while its client closes",
     source: "analysis",
     file: "cache/Lease.ts",
-    find: "() => dismiss(lease)",
-    replace: "() => {}",
+    find: "      giveUp(STOPPING)\n      tenure.finish(Exit.void)\n",
+    replace: "",
     test: {
       file: "promise/Closing.medium.test.ts",
       name: "ends loops at once, begins no work under a lock, and keeps the leases of pending calls"
@@ -269,8 +269,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The wait for a lease ignores maxWait",
     source: "analysis",
     file: "cache/Lease.ts",
-    find: "\"Wait\", expired)",
-    replace: "\"Wait\")",
+    find: "caller, deadline)",
+    replace: "caller)",
     test: { file: "promise/MaxWait.test.ts", name: "releases a grant that races with the deadline" }
   }
 ]

@@ -9,9 +9,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A request for a lease that has failed stays in the queue until its scope closes",
     source: "analysis",
     file: "cache/Lease.ts",
-    find:
-      "        leases.release(lease)\n        yield* sent(loading.afterIo)\n        yield* Scope.close(scope, exit)\n",
-    replace: "        if (Exit.isInterrupted(exit)) yield* Scope.close(scope, exit)\n",
+    find: "    leases.release(lease)\n    yield* sent(loading.afterIo)\n    yield* scope ===",
+    replace: "    if (Exit.isInterrupted(exit)) yield* scope ===",
     test: { file, name: "Effect 3 acquire holds nothing after it gives up on another holder" }
   },
   {

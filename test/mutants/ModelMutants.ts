@@ -114,5 +114,92 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "=> write(bytes, answer, watched)",
     replace: "=> ownWrites.through(access.write)(bytes, answer, watched)",
     test
+  },
+  {
+    id: "MO13",
+    title: "A call of modify uses a read that began before it",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: "arrival > attempt.upTo || ",
+    replace: "",
+    test: {
+      file: "promise/HotKeys.test.ts",
+      name: "a call of modify reads in its own mode, after it has begun"
+    }
+  },
+  {
+    id: "MO14",
+    title: "The calls of a batch of modify all change the value that was read",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: "value === undefined ? found : { revision, value }",
+    replace: "found",
+    test
+  },
+  {
+    id: "MO15",
+    title: "A batch of modify succeeds although it has conflicted",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: "else if (hasConflict) this.#retry(caller)",
+    replace: "else if (false) this.#retry(caller)",
+    test
+  },
+  {
+    id: "MO16",
+    title: "A call of modify that has timed out stays in its line",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: "    this.#end(caller)\n    if (this.#attempt",
+    replace: "    if (this.#attempt",
+    test: {
+      file: "promise/HotKeys.test.ts",
+      name: "a call of modify that has waited for too long has no effect"
+    }
+  },
+  {
+    id: "MO17",
+    title: "The change of an aborted call is written with its batch",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: " || !isWhole",
+    replace: "",
+    test: {
+      file: "promise/HotKeys.test.ts",
+      name: "have no effect if they are aborted before their write, even by another change"
+    }
+  },
+  {
+    id: "MO18",
+    title: "A change runs in the context of another caller",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: "inContext(() => change(stored))",
+    replace: "change(stored)",
+    test: { file: "promise/HotKeys.test.ts", name: "keep their own error and context" }
+  },
+  {
+    id: "MO19",
+    title: "Calls of modify leave a transaction no turn",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: "conflicts.join([[this.#key, \"Both\"]], read)",
+    replace: "conflicts.join([], read)",
+    test: {
+      file: "promise/HotKeys.test.ts",
+      name: "calls of modify without a pause leave a transaction its turn"
+    }
+  },
+  {
+    id: "MO20",
+    title: "A call of modify uses a read in another mode",
+    source: "analysis",
+    file: "cache/Modifications.ts",
+    find: " || caller.mode !== (attempt.mode ?? caller.mode)",
+    replace: "",
+    test: {
+      file: "promise/HotKeys.test.ts",
+      name: "a call of modify reads in its own mode, after it has begun"
+    }
   }
 ]

@@ -1,6 +1,7 @@
 /** Many calls of one process that change the same keys. */
 import { AsyncLocalStorage } from "node:async_hooks"
-import { describe, expect, it, onTestFinished } from "vitest"
+import { describe, expect, it, onTestFinished, vi } from "vitest"
+import { Connection } from "../../src/connect/client/Connection.js"
 import type { RaftCache } from "../../src/promise/index.js"
 import { connect, json, openMemory } from "../../src/promise/index.js"
 import type { Cluster } from "../../src/testing/promise/index.js"
@@ -106,15 +107,10 @@ describe("in a simulated cluster", () => {
 
   it("a burst of modify needs two writes: that of the first call, and one for all others", () =>
     run(async (cache) => {
-      const changes = cache.keys.changes("n:")
-      while ((await changes.next()).value._tag !== "Synced") continue
+      const [earlier, before] = [await cache.set("mark", ""), await cache.set("mark", "")]
       await Promise.all(times(1_000, () => countersOf(cache).modify("a", next)))
-      const values: Array<string> = []
-      for await (const change of changes) {
-        if (change._tag === "Set") values.push(Buffer.from(change.value).toString())
-        if (values.at(-1) === "1000") break
-      }
-      expect(values).toEqual(["1", "1000"])
+      const writes = (await cache.set("mark", "") - before) / (before - earlier) - 1
+      expect(writes).toBe(2)
     }))
 
   it("a call of modify that has waited for too long has no effect", () =>
@@ -130,6 +126,19 @@ describe("in a simulated cluster", () => {
       await cluster.heal()
       await cluster.sleep("5s")
       expect(await counters.get("a")).toBe(0)
+    }))
+
+  it("a call of modify reads in its own mode, after it has begun", () =>
+    run(async (cache) => {
+      const ask = vi.spyOn(Connection.prototype, "ask")
+      onTestFinished(() => ask.mockRestore())
+      const modes = ["stale", "stale", "stale", "linearizable"] as const
+      await Promise.all(modes.map((reads) => countersOf(cache).modify("absent", next, { reads })))
+      expect(ask.mock.calls.flatMap(([asked]) => "mode" in asked ? [asked.mode] : [])).toEqual([
+        "stale",
+        "stale",
+        "linearizable"
+      ])
     }))
 
   it("the calls of modify in two clients all count", () =>

@@ -1,0 +1,93 @@
+/**
+ * The three typed APIs behind one interface, for calls.mjs. The methods of `calls` return a promise
+ * or an effect, and `loop` repeats one of them while `next` returns a number. With Effect, that
+ * loop is one fiber.
+ */
+import { register } from "node:module"
+
+const promise = async (place, options) => {
+  const library = await import("raftcache/promise")
+  const cache = await library[place === "client" ? "connect" : "open"](options)
+  const count = async (keys) => {
+    let found = 0
+    for await (const _ of keys) found++
+    return found
+  }
+  return {
+    cache,
+    close: cache.close,
+    calls: {
+      ...cache,
+      rows: (prefix) => cache.collection(library.json(), { prefix }),
+      counters: (prefix) => cache.collection(library.json(), { prefix }),
+      cached: cache.cached,
+      channel: cache.messages.channel,
+      hold: (name) => cache.lease.hold(name, () => {}),
+      copy: (from, to) => cache.transaction((tx) => tx.set(to, tx.get(from)), { keys: [from] }),
+      list: (prefix) => count(cache.keys.withPrefix(prefix))
+    },
+    loop: async (call, next) => {
+      for (let nth = next(); nth !== undefined; nth = next()) await call(nth)
+    }
+  }
+}
+
+const withEffect = async (entrance, place, options) => {
+  const { Effect, Either, ManagedRuntime, Option, Result, Schema, Stream } = await import("effect")
+  const { Keys, Lease, Messages, RaftCache } = await import(entrance)
+  const runtime = ManagedRuntime.make(
+    RaftCache[place === "client" ? "layerClient" : "layer"](options)
+  )
+  const service = await runtime.runPromise(Effect.gen(function*() {
+    yield* Effect.retry(RaftCache.ready, { times: 10 })
+    return yield* RaftCache.RaftCache
+  }))
+  const { Array: list, Boolean: boolean, Number: number, String: text, Struct: struct } = Schema
+  const owner = struct({ id: number, mail: text })
+  const Row = struct({
+    id: number,
+    name: text,
+    price: number,
+    tags: list(text),
+    active: boolean,
+    owner
+  })
+  const succeed = Either?.right ?? Result.succeed
+  const lifted = (load) => load && ((ids) => Effect.sync(() => load(ids)))
+  return {
+    close: () => runtime.dispose(),
+    calls: {
+      ...RaftCache,
+      ...service,
+      rows: (prefix) => RaftCache.collection(list(Row), { prefix }),
+      counters: (prefix) => RaftCache.collection(struct({ n: number }), { prefix }),
+      cached: (given) =>
+        RaftCache.cached({ ...given, load: lifted(given.load), loadMany: lifted(given.loadMany) }),
+      channel: Messages.channel,
+      hold: (name) => Lease.hold(name, () => Effect.void),
+      copy: (from, to) =>
+        RaftCache.transaction((tx) => succeed(tx.set(to, Option.getOrThrow(tx.get(from)))), {
+          keys: [from]
+        }),
+      list: (prefix) => Stream.runCount(Keys.withPrefix(prefix))
+    },
+    loop: (call, next) =>
+      runtime.runPromise(Effect.gen(function*() {
+        for (let nth = next(); nth !== undefined; nth = next()) yield* call(nth)
+      }))
+  }
+}
+
+/** This project has Effect 4 under another name than its users. */
+const AS_EFFECT_4 = `export const resolve = (name, context, next) =>
+  next(name === "effect" ? "effect-4" : name, context)`
+
+/** Effect 4 is last, because all later imports of Effect get it. */
+export const open = {
+  promise,
+  effect3: (place, options) => withEffect("raftcache", place, options),
+  effect4: (place, options) => {
+    register(`data:text/javascript,${encodeURIComponent(AS_EFFECT_4)}`)
+    return withEffect("raftcache/effect4", place, options)
+  }
+}
