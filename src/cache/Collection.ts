@@ -35,6 +35,11 @@ export interface Collection<A>
   extends Interfaces.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
 {}
 
+const checkPrefix = (prefix: unknown): Either.Either<string, Invalid> =>
+  typeof prefix === "string" ? Either.right(prefix) : Arguments.invalid(
+    `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
+  )
+
 const lookUpAll = <A>(
   names: ReadonlyArray<string>,
   read: (name: string) => (text: Option.Option<string>) => Either.Either<A, Undecodable>
@@ -50,13 +55,7 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
   const { prefix = "", ttl } = Either.getOrElse(options, (): Partial<typeof given> => ({}))
   const codec = CollectionCodec.make(schema, Either.getOrElse(options, () => ({})))
   // Wrong options fail each request, and not the start of the application.
-  const checked = Either.flatMap(
-    options,
-    ({ prefix }) =>
-      typeof prefix === "string" ? Either.right(prefix) : Arguments.invalid(
-        `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
-      )
-  )
+  const checked = Either.flatMap(options, ({ prefix }) => checkPrefix(prefix))
   /** The key in the cache. */
   const nameOf = (key: string): Either.Either<string, Invalid> =>
     Either.zipWith(checked, Arguments.name("the key", key), (prefix, key) => prefix + key)

@@ -34,7 +34,7 @@ export const deleteMany = (keys: Iterable<string>): Call.OrEffect<number, WriteE
     Arguments.keys(keys, Arguments.key),
     (checked) =>
       checked.length === 0 ? Effect.succeed(0) : Call.write(
-        // The keys are not passed as arguments of a function, because the stack limits their number.
+        // The keys are not spread as arguments, because the stack limits their number.
         Command.encodeCall(Command.words("del").concat(checked.map(Key.toBytes))),
         ({ answer }) => answer._tag === "Integer" ? Number(answer.value) : 0
       )

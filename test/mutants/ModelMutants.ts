@@ -166,7 +166,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "",
     test: {
       file: "promise/HotKeys.test.ts",
-      name: "have no effect if they are aborted before their write, even by another change"
+      name: "a client have no effect if they are aborted before their write, even by another change"
     }
   },
   {
@@ -176,18 +176,18 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "cache/Modifications.ts",
     find: "inContext(() => change(stored))",
     replace: "change(stored)",
-    test: { file: "promise/HotKeys.test.ts", name: "keep their own error and context" }
+    test: { file: "promise/HotKeys.test.ts", name: "a client keep their own error and context" }
   },
   {
     id: "MO19",
-    title: "Calls of modify leave a transaction no turn",
+    title: "Calls of modify take no turns with the retries of transactions",
     source: "analysis",
     file: "cache/Modifications.ts",
     find: "conflicts.join([[this.#key, \"Both\"]], read)",
     replace: "conflicts.join([], read)",
     test: {
       file: "promise/HotKeys.test.ts",
-      name: "calls of modify without a pause leave a transaction its turn"
+      name: "modify takes turns with the retries of transactions on its key"
     }
   },
   {

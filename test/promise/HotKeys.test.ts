@@ -133,7 +133,9 @@ describe("in a simulated cluster", () => {
       const ask = vi.spyOn(Connection.prototype, "ask")
       onTestFinished(() => ask.mockRestore())
       const modes = ["stale", "stale", "stale", "linearizable"] as const
-      await Promise.all(modes.map((reads) => countersOf(cache).modify("absent", next, { reads })))
+      await Promise.all(
+        modes.map((reads) => countersOf(cache).modify("absent", next, { reads } as {}))
+      )
       expect(ask.mock.calls.flatMap(([asked]) => "mode" in asked ? [asked.mode] : [])).toEqual([
         "stale",
         "stale",
@@ -148,17 +150,13 @@ describe("in a simulated cluster", () => {
       expect(new Set(counts)).toEqual(new Set(times(100, next)))
     }))
 
-  it("calls of modify without a pause leave a transaction its turn", () =>
+  it("modify takes turns with the retries of transactions on its key", () =>
     run(async (cache) => {
-      let isDone = false
-      const loops = times(4, async () => {
-        for (let left = 2_000; left > 0 && !isDone; left--) {
-          await countersOf(cache).modify("a", next)
-        }
-      })
-      await Promise.all(times(5, () => add(cache, "n:a"))).finally(() => isDone = true)
-      await Promise.all(loops)
-      expect(await countersOf(cache).get("a")).toBeLessThan(2_000)
+      const transactions = times(15, () => add(cache, "n:a"))
+      await transactions[2]
+      let runs = 0
+      await countersOf(cache).modify("a", (count) => count + ++runs)
+      expect([runs, Math.max(...await Promise.all(transactions))]).toEqual([1, 2])
     }))
 
   it("the retries of transactions on different keys do not wait for each other", () =>
