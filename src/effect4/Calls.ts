@@ -272,6 +272,12 @@ export const request =
     reads?: ReadMode
   ) => Effect.flatMap(cache, (found) => call<C>()((options) => body(found, options), reads))
 
+/** Like `request`, for a write. An interruption only ends the wait, so it needs no signal. */
+export const write =
+  <C extends Code = Writing>() =>
+  <A>(body: (cache: PromiseCache, options: ReadOptions) => Promise<A>) =>
+    Effect.flatMap(cache, (found) => single<C>()((options) => body(found, options)))
+
 /** Carries the failure of an effect of the application through a promise. */
 export class Failed<E> {
   readonly cause: Cause.Cause<E>

@@ -90,23 +90,23 @@ export const collection = <A>(
         (values) => values.map(Option.fromUndefinedOr)
       ),
     set: (key, value, given) =>
-      Calls.request()((cache, options) =>
+      Calls.write()((cache, options) =>
         of(cache).set(key, value, Calls.withMillis(given, options))
       ),
     setIfAbsent: (key, value, given) =>
-      Calls.request()((cache, options) =>
+      Calls.write()((cache, options) =>
         of(cache).setIfAbsent(key, value, Calls.withMillis(given, options))
       ),
     setMany: (given, misplaced?: unknown) => {
       const entries = Calls.repeatable(given)
-      return Calls.request()((cache, options) =>
+      return Calls.write()((cache, options) =>
         of(cache).setMany(Calls.entries(entries), Calls.afterEntries(misplaced, options))
       )
     },
-    delete: (key) => Calls.request()((cache, options) => of(cache).delete(key, options)),
+    delete: (key) => Calls.write()((cache, options) => of(cache).delete(key, options)),
     getAndTouch: (key, ttl) =>
       optional(
-        Calls.request<Changing>()((cache, options) =>
+        Calls.write<Changing>()((cache, options) =>
           of(cache).getAndTouch(key, Calls.millis(ttl), options)
         )
       ),

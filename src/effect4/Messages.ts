@@ -13,7 +13,7 @@ import * as StandardSchema from "./StandardSchema.js"
 export interface Channel<A> extends Interfaces.Channel<Types, A, never> {}
 
 const make = <A>(of: (cache: Promised.RaftCache) => Promised.Channel<A>): Channel<A> => ({
-  publish: (message) => Calls.request()((cache, options) => of(cache).publish(message, options)),
+  publish: (message) => Calls.write()((cache, options) => of(cache).publish(message, options)),
   subscribe: Effect.gen(function*() {
     const cache = yield* Calls.cache
     const subscription = yield* Calls.acquire<never>()(

@@ -3,7 +3,7 @@
  * or an effect, and `loop` repeats one of them while `next` returns a number. With Effect, that
  * loop is one fiber.
  */
-import { register } from "node:module"
+import { registerHooks } from "node:module"
 
 const promise = async (place, options) => {
   const library = await import("raftcache/promise")
@@ -33,10 +33,13 @@ const promise = async (place, options) => {
 }
 
 const withEffect = async (entrance, place, options) => {
-  const { Effect, Either, ManagedRuntime, Option, Result, Schema, Stream } = await import("effect")
+  const effect = await import("effect")
+  const { Effect, Either, Layer, ManagedRuntime, Option, Result, Schema, Stream } = effect
+  const quiet = effect.Logger.minimumLogLevel?.(effect.LogLevel.Warning) ??
+    Layer.succeed(effect.References.MinimumLogLevel, "Warn")
   const { Keys, Lease, Messages, RaftCache } = await import(entrance)
   const runtime = ManagedRuntime.make(
-    RaftCache[place === "client" ? "layerClient" : "layer"](options)
+    Layer.provide(RaftCache[place === "client" ? "layerClient" : "layer"](options), quiet)
   )
   const service = await runtime.runPromise(Effect.gen(function*() {
     yield* Effect.retry(RaftCache.ready, { times: 10 })
@@ -79,15 +82,14 @@ const withEffect = async (entrance, place, options) => {
 }
 
 /** This project has Effect 4 under another name than its users. */
-const AS_EFFECT_4 = `export const resolve = (name, context, next) =>
-  next(name === "effect" ? "effect-4" : name, context)`
+const resolve = (name, context, next) => next(name === "effect" ? "effect-4" : name, context)
 
 /** Effect 4 is last, because all later imports of Effect get it. */
 export const open = {
   promise,
   effect3: (place, options) => withEffect("raftcache", place, options),
   effect4: (place, options) => {
-    register(`data:text/javascript,${encodeURIComponent(AS_EFFECT_4)}`)
+    registerHooks({ resolve })
     return withEffect("raftcache/effect4", place, options)
   }
 }

@@ -96,8 +96,11 @@ function* ofValues(redis, calls, count) {
     const cachedFor = (ttl) =>
       calls.cached({ prefix: `${ttl} ${count} ${kind}:`, ttl, load: () => value })
     const [lasting, brief] = [cachedFor(3_600_000), cachedFor(2_000)]
-    const miss = async (own = `miss${fresh++}`) =>
-      await redis.get(own) ?? await redis.set(own, JSON.stringify(value), "PX", 2_000)
+    const miss = async () => {
+      const own = `miss${fresh++}`
+      await redis.get(own)
+      await redis.set(own, JSON.stringify(value), "PX", 2_000)
+    }
     yield row(`cached hit ${count} ${kind}`, callers, parse, () => lasting.get("a"), store)
     yield row(`cached miss ${count} ${kind}`, callers, miss, () => brief.get(fresh++))
   }

@@ -13,10 +13,10 @@ export const functions: Without<
 > = true
 
 export const keys: Without<keyof typeof Effects.Keys, keyof typeof Effects4.Keys> = true
-/** `guardOf` and `acquireIfAbandoned` are internal, and the others are constants. */
+/** `guardOf`, `holdWith` and `acquireIfAbandoned` are internal, and the others are constants. */
 export const leases: Without<
   keyof typeof Effects.Lease,
-  keyof typeof Effects4.Lease | Uppercase<string> | "guardOf" | "acquireIfAbandoned"
+  keyof typeof Effects4.Lease | Uppercase<string> | "guardOf" | "holdWith" | "acquireIfAbandoned"
 > = true
 
 export const messages: Without<

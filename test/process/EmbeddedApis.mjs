@@ -5,7 +5,7 @@
  * each result to `next`, until that returns undefined. It waits for nothing else, and with Effect it
  * is one fiber.
  */
-import { register } from "node:module"
+import { registerHooks } from "node:module"
 
 export const VALUE = "x".repeat(256)
 const USER = { name: "Ann", age: 41, isAdmin: false }
@@ -71,8 +71,7 @@ const withEffect = async ({ Effect, ManagedRuntime, Option, Schema }, { RaftCach
 }
 
 /** This project has Effect 4 under another name than its users. */
-const AS_EFFECT_4 = `export const resolve = (name, context, next) =>
-  next(name === "effect" ? "effect-4" : name, context)`
+const resolve = (name, context, next) => next(name === "effect" ? "effect-4" : name, context)
 
 const effect = (entrance) => async (options) =>
   withEffect(await import("effect"), await import(entrance), options)
@@ -81,7 +80,7 @@ export const open = {
   promise,
   effect3: effect("raftcache"),
   effect4: (options) => {
-    register(`data:text/javascript,${encodeURIComponent(AS_EFFECT_4)}`)
+    registerHooks({ resolve })
     return effect("raftcache/effect4")(options)
   }
 }

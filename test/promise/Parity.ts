@@ -50,10 +50,10 @@ export const keys: Without<
   keyof Promises.Keys
 > = true
 
-/** `guardOf` and `acquireIfAbandoned` are internal, and the others are constants. */
+/** `guardOf`, `holdWith` and `acquireIfAbandoned` are internal, and the others are constants. */
 export const leases: Without<
   keyof typeof Effects.Lease,
-  keyof Promises.Lease | Uppercase<string> | "guardOf" | "acquireIfAbandoned"
+  keyof Promises.Lease | Uppercase<string> | "guardOf" | "holdWith" | "acquireIfAbandoned"
 > = true
 
 export const messages: Without<keyof typeof Effects.Messages, keyof Promises.Messages> = true

@@ -4,19 +4,21 @@
  * encoding.
  */
 import * as Latin1 from "./Latin1.js"
+import type { Slab } from "./Slab.js"
 import * as VarInt from "./VarInt.js"
 
 /** A safe integer that is not negative, a string with one character for each byte, or bytes. */
 export type Field = number | string | Uint8Array
 
-export const encode = (kind: number, fields: ReadonlyArray<Field>): Uint8Array => {
+/** Without a `slab`, the result has a buffer of its own. */
+export const encode = (kind: number, fields: ReadonlyArray<Field>, slab?: Slab): Uint8Array => {
   let size = 1
   for (const field of fields) {
     size += typeof field === "number"
       ? VarInt.sizeOf(field)
       : VarInt.sizeOf(field.length) + field.length
   }
-  const bytes = new Uint8Array(size)
+  const bytes = slab?.take(size) ?? new Uint8Array(size)
   bytes[0] = kind
   let at = 1
   for (const field of fields) {

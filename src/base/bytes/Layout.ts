@@ -3,6 +3,10 @@
  * both writes and reads it.
  */
 import * as Fields from "./Fields.js"
+import { Slab } from "./Slab.js"
+
+/** For commands, which live about as long as those that were encoded just before them. */
+const slab = new Slab(8 * 1024)
 
 export interface Layout<A> {
   readonly write: (value: A, fields: Array<Fields.Field>) => void
@@ -97,7 +101,7 @@ export const union = <A extends { readonly _tag: string }>(
 export const encode = <A>(kind: number, { write }: Layout<A>, value: A): Uint8Array => {
   const fields: Array<Fields.Field> = []
   write(value, fields)
-  return Fields.encode(kind, fields)
+  return Fields.encode(kind, fields, slab)
 }
 
 /** Never throws: returns undefined for bytes that `encode` does not produce. */
