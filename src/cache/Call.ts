@@ -108,9 +108,6 @@ export const andThen = <A, E, B, E2>(
     finish: (reply) => Either.flatMap(finish(reply), convert)
   }))
 
-export const map = <A, E, B>(self: Checked<A, E>, convert: (result: A) => B): Checked<B, E> =>
-  andThen(self, (result) => Either.right(convert(result)))
-
 /** Sends the request of a call, within the `timeout` of the calling effect. Makes no trace. */
 export const send = <R, E>(
   requests: Requests.Requests,

@@ -166,12 +166,13 @@ class Line {
     this.#mindDeadline(caller)
   }
 
-  /** The next attempt begins later, so that callers which have just got a result can join it. */
+  /** The next attempt begins later, so that the next calls of the batch's callers can join it. */
   #next(conflicted?: Attempt): void {
-    const attempt = this.#attempt
+    const { batch, leaveTurn } = this.#attempt!
     this.#attempt = undefined
-    attempt?.leaveTurn?.()
+    leaveTurn?.()
     if (this.#requests.lifetime.end !== undefined) this.#stop()
+    if (this.#callers.size === 0 && (batch?.size ?? 0) < 2) return this.#onEmpty()
     this.#requests.loading.afterIo(() => this.#begin(conflicted))
   }
 

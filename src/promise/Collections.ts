@@ -8,7 +8,7 @@ import * as Collections from "../cache/Collection.js"
 import type * as Calls from "./Calls.js"
 import { optionals, orThrow } from "./Calls.js"
 import * as FastPaths from "./FastPaths.js"
-import { call, optional } from "./FastPaths.js"
+import { call } from "./FastPaths.js"
 import type { Collection, RaftCache } from "./PromiseCache.js"
 import * as StandardSchema from "./StandardSchema.js"
 import * as Transactions from "./Transactions.js"
@@ -41,12 +41,10 @@ export const make =
       getAndTouch: (key, ttl = converter.ttl as never, options) =>
         call(
           parts,
-          () =>
-            optional(
-              ttl === undefined ? converter.valueLookup(key) : calls.getAndTouch(key, ttl)
-            ),
+          () => ttl === undefined ? converter.valueLookup(key) : calls.getAndTouch(key, ttl),
           options,
-          Forms.plain
+          Forms.plain,
+          Option.getOrUndefined
         ),
       set: (key, value, options) =>
         call(parts, () => calls.set(key, value, Forms.own(options)), options),
@@ -58,9 +56,10 @@ export const make =
       modify: (key, change, options) =>
         call(
           parts,
-          () => optional(Collections.modifyCall(converter, key, change)),
+          () => Collections.modifyCall(converter, key, change),
           options,
-          Forms.modify
+          Forms.modify,
+          Option.getOrUndefined
         ),
       getOrSet: FastPaths.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),
       entries: (prefix, options) => iterate(collection.entries(prefix), options, Forms.read),

@@ -4,7 +4,7 @@
  * node's callback. One that is traced, or has invalid arguments, runs as an effect (Calls.ts).
  */
 import type { Clock } from "effect"
-import { Effect, Either, Option, Runtime } from "effect"
+import { Effect, Either, identity, Option, Runtime } from "effect"
 import type { Cancel } from "../access/Access.js"
 import * as Direct from "../api/Direct.js"
 import * as Tracing from "../api/Tracing.js"
@@ -90,37 +90,38 @@ const wait = (
     })
   })
 
-/** Checks that the options have the `form`. Omit it if `check` does that. */
-export const call = async <A>(
+/**
+ * Checks that the options have the `form`. Omit it if `check` does that. `convert` gives the result
+ * the form that promises have.
+ */
+export const call = async <A, B = A>(
   parts: Parts,
   check: () => Call.OrEffect<A, Calls.Failure>,
   given: ReadOptions | undefined,
-  form?: Forms.Form
-): Promise<A> => {
+  form?: Forms.Form,
+  convert = identity as (result: A) => B
+): Promise<B> => {
   const { pending, requests, run } = parts
   const checked = check()
   const options = accepted(given, form)
   if (options === undefined || Either.isLeft(checked) || !Call.isCall(checked.right)) {
-    return await run(Call.run(requests, checked), given, form)
+    return convert(await run(Call.run(requests, checked), given, form))
   }
   const { finish, request } = checked.right
   const direct = request.now?.(requests, options.reads)
-  if (direct !== undefined) return Calls.orThrow(finish(direct))
-  if (!needsNoFiber(options)) return await run(Call.run(requests, checked), given, form)
+  if (direct !== undefined) return convert(Calls.orThrow(finish(direct)))
+  if (!needsNoFiber(options)) return convert(await run(Call.run(requests, checked), given, form))
   const refusal = pending.refusal()
   if (refusal !== undefined) return refusal
   pending.begin("plain")
   try {
     const cancelsRequest = request.kind === "Read" || !(Direct.interrupts in Object(given))
-    return Calls.orThrow(finish(Calls.orThrow(await wait(parts, request, options, cancelsRequest))))
+    const reply = Calls.orThrow(await wait(parts, request, options, cancelsRequest))
+    return convert(Calls.orThrow(finish(reply)))
   } finally {
     pending.end("plain")
   }
 }
-
-/** Gives the result of a call the form that promises have. */
-export const optional = <A, E>(checked: Call.Checked<Option.Option<A>, E>) =>
-  Call.map(checked, Option.getOrUndefined)
 
 /** Like `call`, for a read that `raftcache/effect4` can also make directly. */
 export const read = <Keys, A, B>(
@@ -140,7 +141,7 @@ export const read = <Keys, A, B>(
       : { value: convert(result.right) }
   }
   const promised = (keys: Keys, given?: ReadOptions): Promise<B> =>
-    call(parts, () => Call.map(lookupOf(keys), convert), given, Forms.read)
+    call(parts, () => lookupOf(keys), given, Forms.read, convert)
   return Object.assign(promised, { [Direct.sync]: sync })
 }
 

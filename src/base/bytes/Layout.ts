@@ -3,10 +3,7 @@
  * both writes and reads it.
  */
 import * as Fields from "./Fields.js"
-import { Slab } from "./Slab.js"
-
-/** For commands, which live about as long as those that were encoded just before them. */
-const slab = new Slab(8 * 1024)
+import type { Slab } from "./Slab.js"
 
 export interface Layout<A> {
   readonly write: (value: A, fields: Array<Fields.Field>) => void
@@ -98,7 +95,12 @@ export const union = <A extends { readonly _tag: string }>(
   }
 }
 
-export const encode = <A>(kind: number, { write }: Layout<A>, value: A): Uint8Array => {
+export const encode = <A>(
+  kind: number,
+  { write }: Layout<A>,
+  value: A,
+  slab?: Slab
+): Uint8Array => {
   const fields: Array<Fields.Field> = []
   write(value, fields)
   return Fields.encode(kind, fields, slab)
