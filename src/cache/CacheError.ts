@@ -124,13 +124,6 @@ export const unavailable = (
     ...timedOut && { timedOut }
   })
 
-export const conflicts = (): Unavailable =>
-  new Unavailable({
-    reason: "Overloaded",
-    message: "the transaction timed out, because other requests changed its keys during " +
-      "every attempt. Divide the data among more keys, or try again later"
-  })
-
 const withoutCode = (message: string): string => message.replace(/^ERR /, "")
 
 /** Whether a write was refused because the lease that it depended on has ended. */

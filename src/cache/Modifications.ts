@@ -25,6 +25,13 @@ export type Change<A, E> = (
 /** The changes of a batch block the process, so those that do not fit wait for the next one. */
 const BATCH_MILLIS = 3
 
+const overloaded = (): WriteError =>
+  CacheError.unavailable({
+    reason: "Overloaded",
+    message: "modify timed out, because too many other requests change its key. Divide the data " +
+      "among more keys, or try again later"
+  })
+
 /** One run of a change. */
 interface Step {
   readonly value?: Uint8Array | undefined
@@ -65,6 +72,8 @@ class Line {
   readonly #key: Key
   readonly #onEmpty: () => void
   readonly #callers = new Map<Caller, Place>()
+  /** The callers for which no read has begun yet. */
+  readonly #newcomers: Array<Caller> = []
   #arrivals = 0
   #attempt: Attempt | undefined
 
@@ -81,9 +90,12 @@ class Line {
   add(caller: Caller): Pending<WriteError> {
     const place = { arrival: ++this.#arrivals }
     this.#callers.set(caller, place)
+    // A request has a deadline by itself, so a lone caller needs no timer.
     if (place.arrival === 1) this.#begin(undefined)
-    // A request has that limit by itself, so a lone caller needs no timer.
-    if (place.arrival > 1 || this.#attempt?.pending === undefined) this.#mindDeadline(caller)
+    else {
+      this.#newcomers.push(caller)
+      this.#mindDeadline(caller)
+    }
     let error: WriteError | undefined
     return {
       cancel: () => error ??= this.#drop(caller),
@@ -99,6 +111,11 @@ class Line {
     const attempt: Attempt = this.#attempt = conflicted === undefined
       ? { upTo: this.#arrivals, mode: first.mode }
       : { upTo: conflicted.upTo, mode: undefined }
+    if (conflicted === undefined) {
+      for (const caller of this.#newcomers.splice(0)) {
+        if (this.#callers.has(caller)) caller.restart()
+      }
+    }
     const query = { _tag: "Fetch", keys: [this.#key], purpose: "Use" } as const
     const isCurrent = conflicted !== undefined
     const read = (): void =>
@@ -111,7 +128,8 @@ class Line {
             this.#attempt === attempt && this.#change(attempt, fetched)
           )
       ))
-    attempt.leaveTurn = conflicts.join([[this.#key, "Both"]], read)
+    if (conflicted === undefined) read()
+    else attempt.leaveTurn = conflicts.join([[this.#key, "Both"]], read)
   }
 
   /** Runs the changes of the first callers that have asked for such a read before it began. */
@@ -161,7 +179,7 @@ class Line {
   #retry(caller: Caller): void {
     const place = this.#callers.get(caller)
     if (place === undefined) return
-    if (place.isLate) return this.#end(caller, () => caller.fail(CacheError.conflicts()))
+    if (place.isLate) return this.#end(caller, () => caller.fail(overloaded()))
     caller.restart()
     this.#mindDeadline(caller)
   }
@@ -208,7 +226,7 @@ class Line {
       if (this.#attempt?.batch?.has(caller) === true) return void (place.isLate = true)
       this.#drop(caller)
       caller.fail(
-        hasLeader() ? CacheError.conflicts() : CacheError.unavailable({ reason: "NoLeader" })
+        hasLeader() ? overloaded() : CacheError.unavailable({ reason: "NoLeader" })
       )
     })
   }
@@ -232,8 +250,7 @@ const join = (requests: Requests.Requests, key: Key, caller: Caller): Pending<Wr
 /** Replaces the value of a key, and keeps its TTL. `change` runs in the context of the caller. */
 export const call = <A, E>(key: Key, change: Change<A, E>): Call.Call<A, E | WriteError> =>
   Call.make<() => Either.Either<A, E>, A, WriteError, E>({
-    // An interrupted call must not leave its change in the line.
-    kind: "Read",
+    kind: "Modification",
     name: () => "MULTI",
     begin: (requests, reads, answer, restart) => {
       const inContext = AsyncContext.current()

@@ -75,9 +75,10 @@ export interface Pending<E> {
 
 /**
  * An interruption cancels a `Write` only if the call was aborted: the end of a scope also
- * interrupts fibers, and a client that closes still sends their writes.
+ * interrupts fibers, and a client that closes still sends their writes. A `Modification` goes on
+ * to write by itself, so an interruption cancels it at once.
  */
-export type Kind = "Read" | "Write"
+export type Kind = "Read" | "Write" | "Modification"
 
 /**
  * Begins a request. Returns undefined if it has answered at once. A call that goes on with a
@@ -134,7 +135,7 @@ export const wait = <A, E>(
     Effect.async<A, E>((resume) => {
       const options = optionsOf(fiber)
       const { signal, timeout } = options
-      const interrupted = (): void => leave?.(kind === "Read" || signal?.aborted === true)
+      const interrupted = (): void => leave?.(kind !== "Write" || signal?.aborted === true)
       const leave = limit<Effect.Effect<A, E>, E>(
         (answer, restart) => begin(answer, options, restart),
         timeout === undefined ? undefined : (work) => CallTimer.ofFiber(fiber)(timeout, work),
@@ -143,7 +144,9 @@ export const wait = <A, E>(
           resume(result)
         })
       )
+      if (kind === "Modification") return Effect.sync(interrupted)
       // An interruption ends the fiber. A handler for it would cost as much as the whole request.
       if (leave !== undefined) fiber.addObserver(interrupted)
+      return undefined
     })
   )

@@ -139,11 +139,11 @@ const isPlain = (data: unknown): boolean => {
     const part = parts.pop()
     if (isJsonScalar(part)) continue
     if (typeof part !== "object" || "toJSON" in part!) return false
-    const prototype: unknown = Object.getPrototypeOf(part)
-    if (prototype === Array.prototype) {
-      for (const item of part as Array<unknown>) parts.push(item)
-    } else if (prototype !== Object.prototype) return false
-    else for (const name in part) parts.push(part[name as never] ?? null)
+    if (Array.isArray(part)) {
+      for (let at = 0; at < part.length; at++) parts.push(part[at])
+    } else if (Object.getPrototypeOf(part) === Object.prototype && typeOf(part) === "Object") {
+      for (const field of Object.values(part!)) parts.push(field ?? null)
+    } else return false
   }
   return true
 }

@@ -115,7 +115,7 @@ export const call = async <A, B = A>(
   if (refusal !== undefined) return refusal
   pending.begin("plain")
   try {
-    const cancelsRequest = request.kind === "Read" || !(Direct.interrupts in Object(given))
+    const cancelsRequest = request.kind !== "Write" || !(Direct.interrupts in Object(given))
     const reply = Calls.orThrow(await wait(parts, request, options, cancelsRequest))
     return convert(Calls.orThrow(finish(reply)))
   } finally {

@@ -187,7 +187,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "conflicts.join([], read)",
     test: {
       file: "promise/HotKeys.test.ts",
-      name: "modify takes turns with the retries of transactions on its key"
+      name: "the retry of modify takes turns with those of transactions on its key"
     }
   },
   {

@@ -171,7 +171,8 @@ describe("the command refuses in one line, which does not show the secret,", () 
 
   it.each<readonly [string, () => ReadonlyArray<string>, string]>([
     ["a short secret", () => withSecret(SECRET.slice(0, 31)), "fewer than 32 characters"],
-    ["a binary file", () => [flag, fileOf(new Uint8Array(40).fill(200))], "beyond printable ASCII"],
+    ["a binary file", () => [flag, fileOf(new Uint8Array(40).fill(200))], "not text in UTF-8"],
+    ["a secret with an accent", () => withSecret(`${SECRET}é`), "beyond printable ASCII"],
     ["a long file", () => withSecret(SECRET.repeat(1_000)), "more than 1024 characters"],
     ["a huge file", () => withSecret(SECRET.repeat(100_000)), "at most 1048576 bytes"],
     ["the secret in place of the file", () => [flag, SECRET], "cannot be read (ENOENT)"],

@@ -1,8 +1,10 @@
 /** Many calls of one process that change the same keys. */
+import { Deferred, Effect, Fiber, Option, Schema } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 import { Connection } from "../../src/connect/client/Connection.js"
-import type { RaftCache } from "../../src/promise/index.js"
+import { RaftCache as Effects } from "../../src/index.js"
+import type { RaftCache, Transaction } from "../../src/promise/index.js"
 import { connect, json, openMemory } from "../../src/promise/index.js"
 import type { Cluster } from "../../src/testing/promise/index.js"
 import { failing, simulate } from "../../src/testing/promise/index.js"
@@ -87,6 +89,23 @@ describe.each([
   })
 })
 
+it("an interrupted modify has no effect, even while its fiber still runs a finalizer", async () => {
+  const at = await serve()
+  await Effect.gen(function*() {
+    const counters = Effects.collection(Schema.Number, { prefix: "n:" })
+    yield* counters.set("a", 0)
+    const mayEnd = yield* Deferred.make<void>()
+    const fiber = yield* Effect.fork(
+      Effect.ensuring(counters.modify("a", () => 100), Deferred.await(mayEnd))
+    )
+    yield* Effect.yieldNow()
+    yield* Fiber.interruptFork(fiber)
+    const count = yield* counters.modify("a", next)
+    yield* Deferred.succeed(mayEnd, undefined)
+    expect(count).toEqual(Option.some(1))
+  }).pipe(Effect.provide(Effects.layerClient({ at })), Effect.runPromise)
+})
+
 describe("in a simulated cluster", () => {
   const run = (program: (cache: RaftCache, cluster: Cluster) => Promise<void>) =>
     simulate({ nodes: 1, seed: 1 }, (cluster) =>
@@ -150,13 +169,37 @@ describe("in a simulated cluster", () => {
       expect(new Set(counts)).toEqual(new Set(times(100, next)))
     }))
 
-  it("modify takes turns with the retries of transactions on its key", () =>
+  it("the retry of modify takes turns with those of transactions on its key", () =>
     run(async (cache) => {
       const transactions = times(15, () => add(cache, "n:a"))
       await transactions[2]
       let runs = 0
       await countersOf(cache).modify("a", (count) => count + ++runs)
-      expect([runs, Math.max(...await Promise.all(transactions))]).toEqual([1, 2])
+      expect(runs).toBe(2)
+      await Promise.all(transactions)
+    }))
+
+  it("modify does not wait for the retries of transactions that only read its key", () =>
+    run(async (cache) => {
+      const keys = ["n:a", "sum"]
+      const body = (tx: Transaction) => tx.set("sum", keys.map((key) => tx.get(key)).join())
+      let ended = 0
+      const transactions = times(15, () => cache.transaction(body, { keys }).then(() => ended++))
+      await transactions[2]
+      await countersOf(cache).modify("a", next)
+      expect(ended).toBeLessThan(10)
+      await Promise.all(transactions)
+    }))
+
+  it("calls of modify without a pause let transactions on their key succeed", () =>
+    run(async (cache) => {
+      let isDone = false
+      const loops = times(4, async () => {
+        while (!isDone) await countersOf(cache).modify("a", next)
+      })
+      const runs = await Promise.all(times(5, () => add(cache, "n:a"))).finally(() => isDone = true)
+      await Promise.all(loops)
+      expect(Math.max(...runs)).toBeLessThan(10)
     }))
 
   it("the retries of transactions on different keys do not wait for each other", () =>

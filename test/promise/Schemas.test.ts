@@ -41,6 +41,8 @@ describe("a value", () => {
     [{ tags: new Set([1]) }, "is a Set"],
     [Buffer.from("a"), "is a Uint8Array"],
     [new Error("failed"), "is an Error"],
+    [{ of: Math }, "is a Math"],
+    [Object.assign([NaN], { *[Symbol.iterator]() {} }), "the field 0 is NaN"],
     [() => 1, "is a function"],
     [{ id: 1n }, "cannot be converted to JSON"],
     [Promise.resolve(1), "is a promise"]
