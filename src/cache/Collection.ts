@@ -270,7 +270,7 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
       Stream.unwrap(
         Effect.map(
           nameOf(""),
-          (name) => Stream.mapEffect(Changes.changes(name, given), typed(prefix, decode))
+          (name) => Stream.flatMap(Changes.changes(name, given), typed(prefix, decode))
         )
       ),
     getAndTouch: (key, given = ttl) =>

@@ -159,7 +159,7 @@ export function channel<A, I, R>(
     publish: (message: A) => Effect.flatMap(encode(message), ({ text }) => plain.publish(text)),
     subscribe: Effect.map(plain.subscribe, (texts) =>
       texts.pipe(
-        Stream.mapEffect((text) => Effect.catchAll(Effect.asSome(decode(text)), skip)),
+        Stream.flatMap((text) => Effect.catchAll(Effect.asSome(decode(text)), skip)),
         Stream.filterMap((message) => message)
       ))
   }
