@@ -63,6 +63,11 @@ export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
    */
   readonly types?: Readonly<Record<string, Type>> | undefined
   /**
+   * Raise it when the shape of the values changes. A value of another version is loaded again and
+   * replaced, and invalidations apply to all versions. A whole number, by default 1.
+   */
+  readonly version?: number | undefined
+  /**
    * What `get` does while the cluster is down or full. With the default, `load`, it calls the
    * loader.
    */
