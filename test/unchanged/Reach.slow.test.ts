@@ -7,7 +7,7 @@ import { useRepository } from "./Repository.js"
 const TABLE = "src/kv/types/hash/FieldTable.ts"
 const MATCHER = "src/kv/lua/library/Matcher.ts"
 const KEYS = "src/cache/KeyRequests.ts"
-const DELETED = `answer._tag === "Integer" && answer.value === 1`
+const DELETED = `reply?._tag === "Integer" && reply.value === 1`
 
 describe("npm run unchanged", { timeout: 300_000 }, () => {
   const { cwd, edit, unchanged } = useRepository()
@@ -57,7 +57,7 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
   it("has the same hashes in another process, and after a harmless edit", async () => {
     const only = ["--seeds", "1", "--only", "^(?!seed |load )"]
     const first = await unchanged("HEAD", ...only)
-    edit(KEYS, DELETED, `answer._tag === "Integer" && 1 === answer.value`)
+    edit(KEYS, DELETED, `reply?._tag === "Integer" && 1 === reply.value`)
     edit("src/cli/Dev.ts", "import", `import "node:os"\n\n// A comment.\ntype A = 1\nimport`)
     expect(first.stdout).toContain("behaves like HEAD. Runs compared: 9.")
     expect(await unchanged("HEAD~", ...only))
