@@ -75,8 +75,10 @@ describe("raftcache doctor", () => {
     await cluster.complete()
     assert.strictEqual((await waiting.ended).code, 0)
     assert.isTrue(JSON.parse(waiting.standardOutput).healthy)
-    // The last examination may have begun just before n3 listened.
-    assert.match(waiting.output.replace(waiting.standardOutput, ""), /^(.* is unknown: .*\n)?$/)
+    // The last examination may have begun before the nodes listened. Earlier ones would repeat it.
+    const warnings = waiting.output.replace(waiting.standardOutput, "").split("\n").slice(0, -1)
+      .map((line) => /message="(--at: .*ECONNREFUSED.*)/.exec(line)![1])
+    assert.deepStrictEqual(warnings, [...new Set(warnings)])
   })
 
   it("does not wait for a password that is wrong, or for a time without a unit", async () => {

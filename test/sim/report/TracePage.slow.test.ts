@@ -72,7 +72,7 @@ describe("a trace page", () => {
     for (const each of [/<script/g, /<\/script/g, /<!--/g]) {
       assert.strictEqual(page.match(each)?.length, plain.match(each)?.length)
     }
-    assert.include(page, "<title>&lt;/script&gt;")
+    assert.include(page, "<title>&#60;/script&#62;")
     assert.deepInclude(dataOf(page), { title: text, command: text })
     assert.deepStrictEqual(EventRows.decode(dataOf(page)), [event])
   })
