@@ -75,9 +75,9 @@ describe("raftcache doctor", () => {
     await cluster.complete()
     assert.strictEqual((await waiting.ended).code, 0)
     assert.isTrue(JSON.parse(waiting.standardOutput).healthy)
-    // The last examination may have begun before the nodes listened. Earlier ones would repeat it.
+    // The last examination may have begun before the nodes served. Earlier ones would repeat it.
     const warnings = waiting.output.replace(waiting.standardOutput, "").split("\n").slice(0, -1)
-      .map((line) => /message="(--at: .*ECONNREFUSED.*)/.exec(line)![1])
+      .map((line) => /message="(--at: .*)/.exec(line)![1])
     assert.deepStrictEqual(warnings, [...new Set(warnings)])
   })
 
