@@ -81,9 +81,13 @@ it.each<[string, unknown]>([
   expect(Devalue.stringify(decode(encode(given)))).toBe(Devalue.stringify(given))
 })
 
+class Row {
+  readonly id = 1
+}
+
 it.each<[string, unknown]>([
   ["a field __proto__", JSON.parse(`{ "__proto__": 1 }`)],
-  ["an instance of a class", new (class Row {})()],
+  ["an instance of a class", new Row()],
   ["a hidden field", Object.defineProperty({}, "a", { value: 1 })],
   ["an array with a property", Object.assign([1], { count: 1 })],
   ["a function", { a: () => {} }]
