@@ -43,7 +43,7 @@ it("a value comes back as it does from devalue, also with hundreds of shapes of 
   Check.assert(
     Check.property(rows, (distinct) => {
       // Records get their quick reader only when they recur.
-      const all = distinct.filter((each) => encode(each).format === "rows")
+      const all = distinct.filter((each) => encode([each]).format === "rows")
       for (const given of [distinct, times(4, () => structuredClone(all)).flat()]) {
         const encoded = encode(given)
         formats.add(encoded.format)
@@ -65,6 +65,7 @@ it("thousands of shapes that recur in any order keep their fields", () => {
 })
 
 it.each<[string, unknown]>([
+  ["a lone number, which 0.11.0 can then still read,", 7],
   ["-0", { a: -0 }],
   ["a long text that begins with U+FEFF", { a: `\ufeff${"x".repeat(100)}` }],
   ["half of a surrogate pair", { a: "\ud83d" }],
