@@ -117,6 +117,10 @@ it.each<[string, unknown]>([
   expect(encode(times(2_000, (id) => ({ id, shared }))).payload.length).toBeLessThan(100_000)
 })
 
+it("a value that fits only if its short texts are stored once is still stored", () => {
+  expect(encode(times(300_000, () => "x".repeat(30))).payload.length).toBeLessThan(1_000_000)
+})
+
 it("a value that 0.11.0 has stored is still read", () => {
   const payload = Buffer.from(
     `[[1],{"id":2,"at":3,"cents":4,"photo":5},7,["Date","1970-01-01T00:00:00.000Z"],` +

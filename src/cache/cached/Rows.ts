@@ -9,6 +9,9 @@ import { VALUE_LIMIT_BYTES } from "../../contract/Command.js"
 
 export const FORMAT = "rows"
 
+/** A larger value stays with devalue, where it may fit because short texts are not repeated. */
+export const LIMIT_BYTES = VALUE_LIMIT_BYTES / 2
+
 /** Also ends the check of a cycle. */
 const DEPTH_LIMIT = 32
 
