@@ -121,6 +121,11 @@ it("a value that fits only if its short texts are stored once is still stored", 
   expect(encode(times(300_000, () => "x".repeat(30))).payload.length).toBeLessThan(1_000_000)
 })
 
+it("a list that repeats a short text takes no more memory than with devalue", () => {
+  const given = times(50_000, () => "x".repeat(30))
+  expect(encode(given).payload.length).toBeLessThanOrEqual(Devalue.stringify(given).length)
+})
+
 it("a value that 0.11.0 has stored is still read", () => {
   const payload = Buffer.from(
     `[[1],{"id":2,"at":3,"cents":4,"photo":5},7,["Date","1970-01-01T00:00:00.000Z"],` +

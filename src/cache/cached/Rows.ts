@@ -15,8 +15,11 @@ export const LIMIT_BYTES = VALUE_LIMIT_BYTES / 2
 /** Also ends the check of a cycle. */
 const DEPTH_LIMIT = 32
 
-/** A shorter text is not worth the search for its repetitions. */
-const SHORT_LENGTH = 32
+/**
+ * A shorter text is not worth the search for its repetitions. devalue needs more bytes for a field
+ * than for an item of an array, because it repeats the field's name.
+ */
+const SHORT_LENGTH = { field: 32, item: 8 }
 
 /** So much may be repeated in any value, and at most so much in a large one. */
 const REPEATED = { leastBytes: 1_024, mostBytes: VALUE_LIMIT_BYTES / 8 }
@@ -41,10 +44,10 @@ class Survey {
     this.#isListed = isListed
   }
 
-  sizeOf(value: unknown, depth: number): number {
+  sizeOf(value: unknown, depth: number, shortLength = SHORT_LENGTH.field): number {
     switch (typeof value) {
       case "string":
-        if (value.length > SHORT_LENGTH) return this.#once(value, depth)
+        if (value.length > shortLength) return this.#once(value, depth)
         return isPlainText(value) ? 1 + value.length : UNFIT
       case "number":
         return Object.is(value, -0) ? UNFIT : 4
@@ -96,7 +99,7 @@ class Survey {
   #sizeOfItems(items: ReadonlyArray<unknown>, depth: number): number {
     let size = Object.values(items).length === items.length ? 1 : UNFIT
     for (let at = 0; at < items.length && !Number.isNaN(size); at++) {
-      size += at in items ? this.sizeOf(items[at], depth) : UNFIT
+      size += at in items ? this.sizeOf(items[at], depth, SHORT_LENGTH.item) : UNFIT
     }
     return size
   }
