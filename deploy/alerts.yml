@@ -136,20 +136,27 @@ groups:
           runbook: docs/operations.md#a-full-disk
 
       # A cache that evicts keys stays at its limit, and refuses nothing. A node with few evictable
-      # keys is judged by its recent evictions.
+      # keys is judged by its recent evictions. Under noeviction, the values of `cached` give way,
+      # so only the other keys count.
       - alert: RaftcacheOutOfMemory
         expr: >-
           raftcache_memory_used_bytes > 0.9 * (raftcache_memory_max_effective_bytes > 0)
           unless raftcache_keys_evictable > 0.1 * raftcache_keys
           unless increase(raftcache_evicted_keys_total[10m]) > 0
+          unless raftcache_memory_noeviction == 1
+          or (
+            raftcache_memory_used_bytes - raftcache_memory_reloadable_bytes
+            > 0.9 * (raftcache_memory_max_effective_bytes > 0)
+            and raftcache_memory_noeviction == 1
+          )
           or max_over_time(raftcache_out_of_memory[1m]) == 1
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: >-
-            The keys of {{ $labels.instance }} take 90% of the limit, and none are evicted, or writes
-            are refused with -OOM
+            Keys that are not evicted take 90% of the limit of {{ $labels.instance }}, or writes are
+            refused with -OOM
           runbook: docs/operations.md#limit-the-memory
 
       - alert: RaftcacheCertificateExpires

@@ -189,7 +189,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "K24",
     "The old expiration time of a key remains when the key is overwritten",
     "kv/store/Keys.ts",
-    "    if (before.hasTtl) this.#expiryQueue.remove(before.queuePlace)\n",
+    "    if (before.hasTtl) this.ttls.remove(before)\n",
     ""
   ),
   own(
@@ -362,7 +362,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The expiration index still points to the old place of a record that was moved",
     source: "analysis",
     file: "kv/store/Keys.ts",
-    find: "    if (record.hasTtl) this.#expiryQueue.moved(record.queuePlace, moved.ref)\n",
+    find: "    if (record.hasTtl) this.ttls.queueOf(record).moved(record.queuePlace, moved.ref)\n",
     replace: "",
     test: {
       file: "kv/store/Database.test.ts",

@@ -139,7 +139,7 @@ export class ChangeReader {
     if (this.#listFrom !== undefined || !this.#history.isAtEnd(this.#place)) return false
     // An expired key is invisible to commands, but may still be in the store. Delay the `Synced`
     // until the key's `Removed` has been returned.
-    const first = this.#store.ownKeys.firstToExpire
+    const first = this.#store.ownKeys.ttls.first
     if (first !== undefined && this.#store.isExpired(first)) return false
     return this.#synced?.block !== this.#place.block
   }

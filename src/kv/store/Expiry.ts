@@ -60,7 +60,7 @@ export const announce = (store: Database, key: Key, record: KeyRecord): void => 
 
 export const removeKeys = (store: Database): void => {
   for (let left = store.limits.removals ?? REMOVALS_LIMIT; left > 0; left--) {
-    const first = store.ownKeys.firstToExpire
+    const first = store.ownKeys.ttls.first
     if (first === undefined || !isDue(first, store.timeMillis)) return
     store.removeExpired(first.name)
   }

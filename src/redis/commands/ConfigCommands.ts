@@ -27,7 +27,7 @@ const set: Run = (words, out, client, server) => {
 }
 
 const resetStatistics: Run = (_words, out, _client, { stats, store, totals }) => {
-  store.evictedKeys = 0
+  store.evictedKeys = store.shedValues = 0
   store.lookups.reset()
   Totals.reset(totals)
   stats.reset()

@@ -162,6 +162,11 @@ describe("with a leader, the diagnosis", () => {
     ["problem memory", limited, { maxmemory_policy: "allkeys-lru" }],
     [
       "problem memory",
+      { ...limited, used_memory_reloadable: "4" },
+      { used_memory_reloadable: "6" }
+    ],
+    [
+      "problem memory",
       { ...limited, maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" },
       { db3: "keys=9,expires=9" }
     ],

@@ -87,9 +87,9 @@ describe("the keys of a store", () => {
     const sorted = [...times].sort(([one, at], [other, then]) =>
       at - then || (one < other ? -1 : 1)
     ).map(([name]) => name)
-    assert.deepStrictEqual(Array.from(keys.allWithTtl(), ({ name }) => name as string), sorted)
+    assert.deepStrictEqual(Array.from(keys.ttls.inOrder(), ({ name }) => name as string), sorted)
     const removed: Array<string> = []
-    for (let first = keys.firstToExpire; first !== undefined; first = keys.firstToExpire) {
+    for (let first = keys.ttls.first; first !== undefined; first = keys.ttls.first) {
       removed.push(first.name)
       keys.delete(first.name)
       keys.check()

@@ -187,6 +187,7 @@ describe("a node whose maxmemory is lowered", () => {
         `maxmemory:${2 * KEY_BYTES}`,
         `maxmemory_human:${2 * KEY_BYTES}B`,
         `maxmemory_effective:${2 * KEY_BYTES}`,
+        "used_memory_reloadable:0",
         "maxmemory_policy:allkeys-random",
         "evicted_clients:0",
         "evicted_keys:1",

@@ -1,0 +1,86 @@
+/**
+ * Keeps a flood of loads from filling the memory under `noeviction` (docs/adr/0012-memory.md). If
+ * eviction does not keep up, the leader logs the fill of a new key without its value and its token.
+ * The loading cache then gets the same reply as for a load that was invalidated: it returns the
+ * value, and does not store it. All other commands of the entry stay as they are.
+ */
+import { Queue } from "../../base/Queue.js"
+import * as ClientCommand from "../../contract/ClientCommand.js"
+import type { Batched, Fill } from "../../contract/LeaseCommand.js"
+import * as LeaseCommand from "../../contract/LeaseCommand.js"
+import { STAMP_BYTES } from "../../contract/TagKeys.js"
+import * as Size from "../values/Size.js"
+import * as Eviction from "./Eviction.js"
+import type { Store } from "./Store.js"
+
+/** No claim has the token 0. */
+const WITHOUT_VALUE = { token: 0, tags: [], value: new Uint8Array() }
+
+const sizeOf = (key: string, valueBytes: number): number =>
+  Size.ofKey(Size.ofRecords, key.length, true) + valueBytes
+
+/** Implements `Shedding` of service/StateMachine.ts. */
+export class Shedding {
+  readonly #store: Store
+  /** What the fills that are proposed but not applied will add to the store, and the sum of it. */
+  readonly #pending = new Queue<{ readonly index: number; readonly bytes: number }>()
+  #pendingBytes = 0
+
+  constructor(store: Store) {
+    this.#store = store
+  }
+
+  /** A fill needs a claim. If other keys fill the store, fills are to get their error `-OOM`. */
+  readonly isNeeded = (): boolean => {
+    const store = this.#store
+    return !store.leases.isEmpty && store.order === undefined &&
+      (!store.isFull || Eviction.evictableKeys(store) > 0)
+  }
+
+  readonly shed = (command: Uint8Array, index: number): Uint8Array => {
+    const write = ClientCommand.isOnce(command) ? ClientCommand.decode(command) : undefined
+    if (write?._tag === "Once") {
+      const inner = this.shed(write.command, index)
+      return inner === write.command ? command : ClientCommand.encode({ ...write, command: inner })
+    }
+    if (!LeaseCommand.isBatch(command) && !LeaseCommand.isFill(command)) return command
+    const given = LeaseCommand.decode(command, () => false)
+    if (given === undefined) return command
+    const all = given._tag === "Batch" ? given.commands : [given as Fill]
+    const commands = this.#admit(all, index)
+    if (commands.every((each, at) => each === all[at])) return command
+    return LeaseCommand.encode(
+      given._tag === "Batch" ? { ...given, commands } : commands[0] as Fill
+    )
+  }
+
+  #admit(commands: ReadonlyArray<Batched>, index: number): ReadonlyArray<Batched> {
+    const store = this.#store
+    while ((this.#pending.first?.index ?? Infinity) <= store.index) {
+      this.#pendingBytes -= this.#pending.take()!.bytes
+    }
+    const ceilingBytes = Eviction.ceilingOfValues(store)
+    const beforeBytes = store.usedBytes + this.#pendingBytes
+    let bytes = 0
+    const admitted = commands.map((each) => {
+      // A fill that replaces a value always passes, or the older value would outlive a newer load.
+      if (each._tag !== "Fill" || store.keys.get(each.key) !== undefined) return each
+      const addedBytes = this.#growthBy(each)
+      const fits = beforeBytes + bytes < ceilingBytes &&
+        beforeBytes + bytes + addedBytes <= (store.limitBytes || Infinity)
+      if (fits) bytes += addedBytes
+      else store.shedValues++
+      return fits ? each : { ...each, ...WITHOUT_VALUE }
+    })
+    if (bytes > 0) this.#pending.add({ index, bytes })
+    this.#pendingBytes += bytes
+    return admitted
+  }
+
+  #growthBy({ key, tags, value }: Fill): number {
+    return tags.reduce(
+      (sum, tag) => sum + (this.#store.keys.get(tag) === undefined ? sizeOf(tag, STAMP_BYTES) : 0),
+      sizeOf(key, value.length + STAMP_BYTES * tags.length)
+    )
+  }
+}

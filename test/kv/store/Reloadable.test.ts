@@ -1,0 +1,158 @@
+/** Under `noeviction`, what `cached` has stored is evicted, and nothing else. */
+import { describe, expect, it } from "vitest"
+import * as Envelope from "../../../src/access/loading/Envelope.js"
+import * as Command from "../../../src/contract/Command.js"
+import type { Key } from "../../../src/contract/Key.js"
+import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
+import { PREFIX } from "../../../src/contract/TagKeys.js"
+import * as Eviction from "../../../src/kv/store/Eviction.js"
+import { LINE_LIMIT_BYTES } from "../../../src/kv/store/Reloadable.js"
+import { ScriptReplica } from "../scripts/ScriptReplica.js"
+
+const LINE = `[1,"json",0,null,"p:",7]\n`
+
+const limit = ({ store }: ScriptReplica, limitBytes: number) =>
+  store.memory = { ...store.memory, limitBytes }
+
+/** Applies what a leader proposes, and returns the number of keys that each entry has named. */
+const lead = (replica: ScriptReplica): Array<number> => {
+  const counts = []
+  for (let bytes; counts.length < 100 && (bytes = Eviction.propose(replica.store));) {
+    const command = Command.decode(bytes) as Command.Memory
+    replica.apply(command)
+    counts.push(command.evicted.length)
+  }
+  return counts
+}
+
+/** Whether the requests leave one key that is evicted. A replica from a snapshot must agree. */
+const givesWay = (...requests: ReadonlyArray<ReadonlyArray<string>>): boolean => {
+  const first = new ScriptReplica()
+  first.exec(...requests)
+  const [one, other] = [first, first.reloaded()].map((replica) => {
+    const before = replica.store.total("size")
+    limit(replica, 1)
+    lead(replica)
+    replica.store.ownKeys.check()
+    expect(replica.store.ownKeys.ttls.reloadableBytes).toBe(0)
+    return before - replica.store.total("size") === 1
+  })
+  expect(other).toBe(one)
+  return one!
+}
+
+const set = (value: string, key = "p:1") => ["SET", key, value, "PX", "1000"]
+
+const stored = (prefix: string, tags: ReadonlyArray<string>): string => {
+  const { value } = Envelope.fill(prefix as Key, `${prefix}1` as Key, 7, {
+    format: "rows@2",
+    payload: Uint8Array.of(10),
+    tags: tags.map((tag) => PREFIX + tag as Key),
+    freshMillis: 1_000,
+    staleMillis: 500
+  })!
+  return Buffer.from(value).toString("latin1")
+}
+
+const LONG = LINE + "x".repeat(100_000)
+
+describe("a key gives way", () => {
+  it.each([
+    ["a short value", [set(`${LINE}{}`)]],
+    ["a long value", [set(LONG)]],
+    ["a value of 0.5.0, which has no token", [set(`[1,"devalue",0,[],"p:"]\n1`)]],
+    ["a value whose TTL was changed", [set(LINE), ["PERSIST", "p:1"], ["EXPIRE", "p:1", "9"]]],
+    ["a tag", [set("0".repeat(22), `${PREFIX}a`)]]
+  ])("if it is %s", (_, requests) => expect(givesWay(...requests)).toBe(true))
+
+  it.each(["", "a,", "\"],\"", "\\\n\0\x1f\x7f\xff", "\x01".repeat(500)])(
+    "whatever its prefix and its tags are: %#",
+    (prefix) => {
+      for (const count of [0, 1, 3, 30, 1_000]) {
+        const tags = Array.from({ length: count }, (_, at) => `${prefix.slice(0, 9)}${at}`)
+        expect(givesWay(set(stored(prefix, tags), `${prefix}1`))).toBe(true)
+      }
+    }
+  )
+})
+
+it.each([
+  ["a session", [set("{}")]],
+  ["a value without a TTL", [set(LINE), ["PERSIST", "p:1"]]],
+  ["a copy outside the prefix", [set(LINE), ["RENAME", "p:1", "saved"]]],
+  ["a copy in another database", [set(LINE), ["MOVE", "p:1", "1"]]],
+  ["a line without its end", [set(LINE.trim())]],
+  ["a line that is cut off", [set(`[1,"json",0,null,"p:\n`)]],
+  ["a line with more text", [set(`${LINE.trim()} \n`)]],
+  ["a line without a prefix", [set(`[1,"json",0,null]\n`)]],
+  ["a line with a wrong escape", [set(`[1,"json",0,null,"\\x",7]\n`)]],
+  ["a line with numbers for tags", [set(`[1,"json",0,[1],"p:",7]\n`)]],
+  ["a line of another format", [set(LINE.replace("json", "jsonl"))]],
+  ["a line above the limit", [set(stored("p:", ["x".repeat(LINE_LIMIT_BYTES)]))]],
+  ["a long value that is overwritten in place", [
+    set(LONG),
+    ["SETRANGE", "p:1", "100", "y"],
+    ["SETRANGE", "p:1", "0", "mine"]
+  ]],
+  ["a list under the name of a tag", [["RPUSH", `${PREFIX}a`, LINE], ["EXPIRE", `${PREFIX}a`, "9"]]]
+])("%s stays", (_, requests) => expect(givesWay(...requests)).toBe(false))
+
+describe("in a store that is full of values", () => {
+  const LIMIT_BYTES = 1_000_000
+  const SESSION = "s".repeat(10_000)
+
+  const filled = (): ScriptReplica => {
+    const replica = new ScriptReplica()
+    for (let at = 0; at < 7_000; at++) replica.send(...set(LINE, `p:${at}`))
+    limit(replica, LIMIT_BYTES)
+    lead(replica)
+    return replica
+  }
+
+  it("other keys are stored until they alone fill it", () => {
+    const replica = filled()
+    let count = 0
+    while (count < 200 && replica.send(...set(SESSION, `s:${count}`)) === "OK") {
+      count++
+      lead(replica)
+    }
+    expect([count, replica.send("DBSIZE")]).toEqual([100, 100])
+    expect(replica.send(...set(SESSION))).toBe(OUT_OF_MEMORY)
+  })
+
+  it("a burst of other keys waits for no eviction, but cannot store any amount", () => {
+    const replica = filled()
+    const replies = Array.from({ length: 500 }, (_, at) => replica.send(...set(SESSION, `s:${at}`)))
+    expect(replies.indexOf(OUT_OF_MEMORY)).toBeGreaterThanOrEqual(99)
+    expect(replies.indexOf(OUT_OF_MEMORY)).toBeLessThanOrEqual(113)
+  })
+
+  it("no entry evicts more keys than under other policies", () => {
+    const replica = filled()
+    limit(replica, 1)
+    expect(Math.max(...lead(replica))).toBe(Eviction.EVICTIONS_LIMIT)
+  })
+
+  it("the values that are read stay", () => {
+    const replica = filled()
+    const hot = Array.from({ length: 500 }, (_, at) => `p:${at}`)
+    replica.store.ownClock = () => 5_000
+    replica.send("MGET", ...hot)
+    limit(replica, LIMIT_BYTES / 2)
+    lead(replica)
+    expect(replica.send("EXISTS", ...hot)).toBe(hot.length)
+  })
+})
+
+it("values and other keys expire in one order, as on a replica that cannot tell them apart", () => {
+  const replica = new ScriptReplica()
+  const names = ["p:4", "p:1", "p:2", "p:3", "p:5"]
+  for (const [at, name] of names.entries()) {
+    replica.send("SET", name, at % 2 === 0 ? LINE : "{}", "PX", at === 0 ? "1" : "2")
+  }
+  expect(Array.from(replica.store.ownKeys.ttls.inOrder(), ({ name }) => name)).toEqual(names)
+  const expired: Array<string> = []
+  replica.store.listeners.add({ published: () => {}, notified: (_, __, key) => expired.push(key) })
+  replica.apply({ _tag: "Time", millis: 9 })
+  expect(expired).toEqual(names)
+})
