@@ -14,6 +14,7 @@ import type {
   Comparable,
   Footprint,
   Restoring,
+  Shedding,
   Trials,
   Urgency
 } from "../service/StateMachine.js"
@@ -86,6 +87,8 @@ export interface Machine extends Model {
   readonly comparable?: Comparable
   /** The commands that may pass earlier writes of their node. */
   readonly urgency?: Urgency
+  /** What the leader may leave out of commands. */
+  readonly shedding?: Shedding
   /** The keys on which alone the answer to a query depends. Undefined if they are not known. */
   readonly keysRead?: (query: Uint8Array) => ReadonlyArray<string> | undefined
   /** The keys and leases of the cache, for programs that embed a node (cluster/LeaseUsers.ts). */

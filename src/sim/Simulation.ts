@@ -8,6 +8,7 @@ import { Effect } from "effect"
 import * as OptionNames from "../api/OptionNames.js"
 import type { Application } from "./Application.js"
 import * as Applications from "./Applications.js"
+import * as EvictionOracle from "./clients/EvictionOracle.js"
 import { Fleet } from "./clients/Fleet.js"
 import { Clients } from "./cluster/Clients.js"
 import { Host } from "./cluster/Host.js"
@@ -162,6 +163,7 @@ export const run = (scenario: Scenario, options: RunOptions = {}): Report => {
     const wrong = HistoryChecker.check({ calls: clients.calls, applied, committed }, application)
     if (wrong !== undefined) world.violate(wrong.oracle, wrong.message)
     fleet.calls.checkEnd(oracles.commands)
+    EvictionOracle.checkEnd(world, oracles.commands)
     redisClients.checkEnd(application, oracles)
     ttls.checkWrites(clients.calls)
     changes.checkEnd()

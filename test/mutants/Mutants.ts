@@ -20,6 +20,7 @@ import { mutants as durability } from "./DurabilityMutants.js"
 import { mutants as failovers } from "./FailoverMutants.js"
 import { mutants as featureLevels } from "./FeatureLevelMutants.js"
 import { mutants as fleet } from "./FleetMutants.js"
+import { mutants as givingWay } from "./GivingWayMutants.js"
 import { mutants as guards } from "./GuardMutants.js"
 import { mutants as heldWrites } from "./HeldWriteMutants.js"
 import { mutants as holders } from "./HolderMutants.js"
@@ -58,6 +59,7 @@ import { mutants as waste } from "./WasteMutants.js"
 /** Sorted by id. */
 export const mutants: ReadonlyArray<Mutant> = [
   ...votes,
+  ...givingWay,
   ...slips,
   ...replication,
   ...durability,

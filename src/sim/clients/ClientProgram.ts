@@ -20,6 +20,8 @@ import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { NearCache } from "../../connect/client/NearCache.js"
 import * as Command from "../../contract/Command.js"
 import * as LeaseNames from "../../contract/LeaseNames.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.js"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
 import { readModes } from "../../service/RequestRules.js"
 import type { Dice } from "../engine/Dice.js"
 import type { LeaseOracle } from "../oracles/LeaseOracle.js"
@@ -61,8 +63,9 @@ export interface Parts {
 }
 
 const endingOf = (outcome: WriteOutcome): Ending => {
-  if (outcome._tag === "Done") return { ...outcome, outcome: "done" }
-  const isRefused = outcome._tag === "Refused" || outcome._tag === "Rejected"
+  const isFull = outcome._tag === "Done" && EncodedReply.errorIn(outcome.answer) === OUT_OF_MEMORY
+  if (outcome._tag === "Done" && !isFull) return { ...outcome, outcome: "done" }
+  const isRefused = isFull || outcome._tag === "Refused" || outcome._tag === "Rejected"
   return { outcome: isRefused ? "refused" : "unknown", why: JSON.stringify(outcome) }
 }
 
@@ -125,8 +128,9 @@ export class ClientProgram {
   #add(then?: (isDone: boolean) => void): void {
     const { ended, request } = this.#parts.calls.called(this.#caller, Counter.add)
     this.#parts.access.write(request.bytes, (outcome) => {
-      ended(endingOf(outcome))
-      then?.(outcome._tag === "Done")
+      const ending = endingOf(outcome)
+      ended(ending)
+      then?.(ending.outcome === "done")
     })
   }
 

@@ -127,6 +127,7 @@ export const make = (
       ? {}
       : { trials: watchedTrials(node, replica, machine.trials, oracles) }),
     ...machine.urgency && { urgency: machine.urgency },
+    ...machine.shedding && { shedding: machine.shedding },
     ...machine.comparable && { comparable: withPlantedKey(replica, machine.comparable) },
     chores: machine.chores ?? []
   }

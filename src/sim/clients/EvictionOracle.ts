@@ -1,0 +1,27 @@
+/**
+ * Checks that `noeviction` evicts only the keys of the loading cache (LoadProgram.ts), and counts
+ * the values that the leader has shed. LoadOracle.ts checks that no invalidation is undone.
+ */
+import * as Command from "../../contract/Command.js"
+import type { World } from "../engine/World.js"
+import type { Applied } from "../oracles/History.js"
+import { KEYS, TAGS } from "./LoadProgram.js"
+
+const hasShedValue = (command: Command.Command | undefined): boolean =>
+  command?._tag === "Once"
+    ? hasShedValue(Command.decode(command.command))
+    : command?._tag === "Batch" &&
+      command.commands.some((each) => each._tag === "Fill" && each.value.length === 0)
+
+export const checkEnd = (world: World, log: ReadonlyArray<Applied>): void => {
+  const { memory } = world.scenario
+  if (memory.length === 0 || memory.some(({ policy }) => policy !== "noeviction")) return
+  for (const { command: bytes, index } of log) {
+    const command = Command.decode(bytes)
+    if (hasShedValue(command)) world.marks.hit("value of cached shed")
+    if (command?._tag !== "Memory") continue
+    const kept = command.evicted.find(({ key }) => !KEYS.includes(key) && !TAGS.includes(key))
+    if (kept === undefined) continue
+    world.violate("only-cached-evicted", `entry ${index} evicts ${kept.key} under noeviction`)
+  }
+}

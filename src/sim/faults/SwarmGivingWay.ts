@@ -1,0 +1,39 @@
+/**
+ * Gives the nodes so little memory under `noeviction` that the values of `cached` must give way
+ * (clients/LoadProgram.ts). All other writes of the scenario store sessions, which must stay.
+ */
+import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
+import { COMPUTED, write } from "../cache/CacheDraws.js"
+import type { Dice } from "../engine/Dice.js"
+import type { Operation, Scenario } from "./Scenario.js"
+
+/** Share of the runs that use `cached`. */
+const PRESENT_PER_MILLE = 500
+
+/** The other keys always fit the lowest limit. All values and tags need about 900 bytes more. */
+const LIMIT_BYTES = { least: 1_100, most: 1_700 }
+
+/** Each of these lacks one thing that a value of `cached` has. */
+const SESSIONS: ReadonlyArray<ReadonlyArray<string>> = [
+  ["session:1", `[1,"json",0,null,"${COMPUTED}:",1]\n{}`, "px", "3000"],
+  ["session:2", `[1,"json",0,null,"session:",1]\n{}`],
+  ["session:3", `[1,"own",0,null,"session:",1]\n{}`, "px", "60000"],
+  ["session:4", "{}", "px", "60000"]
+]
+
+export const tune = (dice: Dice, scenario: Scenario): Scenario => {
+  if (!scenario.loadUsers || !dice.chance(PRESENT_PER_MILLE)) return scenario
+  const limit = () => ({
+    ...MemoryPolicy.defaults,
+    limitBytes: dice.between(LIMIT_BYTES.least, LIMIT_BYTES.most)
+  })
+  const login = (operation: Operation): Operation =>
+    operation.request.kind === "write"
+      ? { ...operation, request: write("set", ...SESSIONS[dice.below(SESSIONS.length)]!) }
+      : operation
+  return {
+    ...scenario,
+    memory: Array.from({ length: scenario.nodes }, limit),
+    operations: scenario.operations.map(login)
+  }
+}
