@@ -42,6 +42,10 @@ it("a value comes back as it does from devalue, also with hundreds of shapes of 
   const rows = Check.array(value, { maxLength: 150, size: "max" })
   Check.assert(
     Check.property(rows, (distinct) => {
+      // A lone row is stored without records.
+      for (const row of distinct) {
+        expect(Devalue.stringify(decode(encode([row])))).toBe(Devalue.stringify([row]))
+      }
       // Records get their quick reader only when they recur.
       const all = distinct.filter((each) => encode([each]).format === "rows")
       for (const given of [distinct, times(4, () => structuredClone(all)).flat()]) {

@@ -34,7 +34,7 @@ export const tagsOf = (store: Store, keys: ReadonlyArray<Key.Key>): ReadonlyArra
   let leftBytes = HEADS_BYTES
   for (const key of keys) {
     const record = store.keys.get(key)
-    const value = record?.type.name === "string" ? record.value : undefined
+    const value = record?.type.name === "string" ? record.borrowed : undefined
     if (value === undefined || !isString(value)) continue
     const head = Envelope.headIn(value.subarray(0, leftBytes))
     for (const tag of head?.tags ?? []) if (tag.length <= Key.LIMIT_BYTES) tags.add(tag)

@@ -10,7 +10,10 @@ import { VALUE_LIMIT_BYTES } from "../../contract/Command.js"
 export const FORMAT = "rows"
 
 /** A larger value stays with devalue, where it may fit because short texts are not repeated. */
-export const LIMIT_BYTES = VALUE_LIMIT_BYTES / 2
+const LIMIT_BYTES = VALUE_LIMIT_BYTES / 2
+
+/** For so few objects, reading the definitions of records takes longer than it saves. */
+const FEW_OBJECTS = 4
 
 /** Also ends the check of a cycle. */
 const DEPTH_LIMIT = 32
@@ -37,6 +40,7 @@ const isPlainText = (text: string): boolean => text.isWellFormed() && !text.star
 class Survey {
   /** The size of the parts that devalue would store only once. */
   repeatedBytes = 0
+  objects = 0
   readonly #sizes = new Map<unknown, number>()
   readonly #isListed: (value: object) => boolean
 
@@ -85,6 +89,7 @@ class Survey {
     let left = Reflect.ownKeys(value).length
     if (prototype === Date.prototype) return left > 0 || Number.isNaN(Number(value)) ? UNFIT : 8
     if (prototype !== Object.prototype) return UNFIT
+    this.objects++
     let size = 1
     for (const name in value) {
       if (RESERVED.has(name) || !isPlainText(name)) return UNFIT
@@ -105,19 +110,24 @@ class Survey {
   }
 }
 
+const records = new Packr({ useRecords: true, mapsAsObjects: true })
+const maps = new Packr({ useRecords: false, variableMapSize: true })
+
 /**
- * Whether msgpackr returns the value as it was, and repeats little that devalue would store once.
- * `isListed` recognizes the instances of the application's `types`.
+ * Undefined unless msgpackr returns the value as it was, and repeats little that devalue would
+ * store once. `isListed` recognizes the instances of the application's `types`.
  */
-export const fits = (value: unknown, isListed: (value: object) => boolean): boolean => {
+export const encode = (
+  value: object,
+  isListed: (value: object) => boolean
+): Uint8Array | undefined => {
   const survey = new Survey(isListed)
   const distinctBytes = survey.sizeOf(value, 0) - survey.repeatedBytes
-  return survey.repeatedBytes <= Math.min(REPEATED.leastBytes + distinctBytes, REPEATED.mostBytes)
+  const mayRepeatBytes = Math.min(REPEATED.leastBytes + distinctBytes, REPEATED.mostBytes)
+  if (Number.isNaN(distinctBytes) || survey.repeatedBytes > mayRepeatBytes) return undefined
+  const packed = (survey.objects > FEW_OBJECTS ? records : maps).pack(value)
+  // A copy, because a packer reuses its buffer.
+  return packed.length <= LIMIT_BYTES ? new Uint8Array(packed) : undefined
 }
 
-const packr = new Packr({ useRecords: true })
-
-/** Copy the result at once, because the packer reuses its buffer. */
-export const encode = (value: unknown): Uint8Array => packr.pack(value)
-
-export const decode = (payload: Uint8Array): unknown => packr.unpack(payload)
+export const decode = (payload: Uint8Array): unknown => records.unpack(payload)
