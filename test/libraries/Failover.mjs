@@ -62,9 +62,9 @@ const throughKill = async (leader, act) => {
 }
 
 /** One cluster for a file. The returned function restarts what the previous test has killed. */
-export const sharedCluster = () => {
+export const sharedCluster = (...flags) => {
   // A slow machine is not a defect.
-  const complete = Cluster.shared({ flags: ["--script-time-limit", "300s"] })
+  const complete = Cluster.shared({ flags: ["--script-time-limit", "300s", ...flags] })
   afterAll(cleanUp)
   return async () => {
     const cluster = await complete()

@@ -1,7 +1,7 @@
 /** The same steps on a site with Next.js's own cache and on one with ours (shop/). */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
-import { readFileSync, rmSync } from "node:fs"
+import { rmSync } from "node:fs"
 import { join } from "node:path"
 import { nextCache } from "raftcache/next"
 import { connect } from "raftcache/promise"
@@ -12,9 +12,6 @@ import { build, Instance, Source, until } from "./Site.mjs"
 const FOLDER = join(import.meta.dirname, "shop")
 
 const BUILD_MILLIS = 900_000
-
-const MANUAL = readFileSync(join(import.meta.dirname, "../../docs/frameworks.md"), "utf8")
-const [, RECOMMENDED_POLICY] = /--max-memory-policy ([\w-]+)/.exec(MANUAL)
 
 const FULL_BYTES = 4_000_000
 
@@ -130,21 +127,22 @@ const run = async (BUILD, prefix, disturb = () => {}) => {
   return records
 }
 
-const configure = (bytes, policy) =>
-  node.ask((client) =>
-    client.send("CONFIG", "SET", "maxmemory", `${bytes}`, "maxmemory-policy", policy)
-  )
+const configure = (bytes) =>
+  node.ask((client) => client.send("CONFIG", "SET", "maxmemory", `${bytes}`))
 
 /** Writes twice as much as fits, like the pages of other builds. */
 const overfill = async () => {
-  await configure(FULL_BYTES, RECOMMENDED_POLICY)
-  const value = "x".repeat(FULL_BYTES / 50)
-  for (let at = 0; at < 100; at++) await cache.set(`filler:${at}`, value, { ttl: "1h" })
+  await configure(FULL_BYTES)
+  await cache.set("session", "1", { ttl: "1h" })
+  const load = () => "x".repeat(FULL_BYTES / 50)
+  const fillers = cache.cached({ prefix: "filler:", ttl: "1h", load })
+  for (let at = 0; at < 100; at++) await fillers.get(at)
   expect(await cache.keys.size("filler:")).toBeLessThan(100)
+  expect(await cache.get("session")).toBe("1")
 }
 
 const limit = async (bytes) => {
-  await configure(bytes, "noeviction")
+  await configure(bytes)
   await until(() => cache.set("a", "1").then(() => bytes === 0, () => bytes > 0))
 }
 
