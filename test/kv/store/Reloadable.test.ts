@@ -1,5 +1,5 @@
 /** Under `noeviction`, what `cached` has stored is evicted, and nothing else. */
-import { describe, expect, it } from "vitest"
+import { describe, expect, it, onTestFinished, vi } from "vitest"
 import * as Envelope from "../../../src/access/loading/Envelope.js"
 import * as Command from "../../../src/contract/Command.js"
 import type { Key } from "../../../src/contract/Key.js"
@@ -96,6 +96,17 @@ it.each([
   ]],
   ["a list under the name of a tag", [["RPUSH", `${PREFIX}a`, LINE], ["EXPIRE", `${PREFIX}a`, "9"]]]
 ])("%s stays", (_, requests) => expect(givesWay(...requests)).toBe(false))
+
+it("a long line is searched once, however often its key is written again", () => {
+  const replica = new ScriptReplica()
+  replica.send(...set(stored("p:", ["x".repeat(200_000)])))
+  const search = vi.spyOn(Uint8Array.prototype, "indexOf")
+  onTestFinished(() => search.mockRestore())
+  replica.exec(["EXPIRE", "p:1", "9"], ["SETRANGE", "p:1", "500", "y"])
+  search.mockClear()
+  replica.exec(["EXPIRE", "p:1", "8"], ["RENAME", "p:1", "p:2"], ["EXPIRE", "p:2", "7"])
+  expect([search.mock.calls, replica.store.ownKeys.ttls.reloadableCount]).toEqual([[], 1])
+})
 
 describe("in a store that is full of values", () => {
   const LIMIT_BYTES = 1_000_000
