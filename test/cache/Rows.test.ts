@@ -130,6 +130,13 @@ it("a list that repeats a short text takes no more memory than with devalue", ()
   expect(encode(given).payload.length).toBeLessThanOrEqual(Devalue.stringify(given).length)
 })
 
+it.each([
+  ["short", times(5_000, () => ({ text: "字".repeat(30) }))],
+  ["long", { own: "x".repeat(300_000), rows: times(60, () => "字".repeat(5_000)) }]
+])("a repeated %s text counts with its size in UTF-8", (_, given) => {
+  expect(encode(given).format).toBe("devalue")
+})
+
 it("a value that 0.11.0 has stored is still read", () => {
   const payload = Buffer.from(
     `[[1],{"id":2,"at":3,"cents":4,"photo":5},7,["Date","1970-01-01T00:00:00.000Z"],` +

@@ -22,7 +22,7 @@ const DEPTH_LIMIT = 32
  * A shorter text is not worth the search for its repetitions. devalue needs more bytes for a field
  * than for an item of an array, because it repeats the field's name.
  */
-const SHORT_LENGTH = { field: 32, item: 8 }
+const SHORT_BYTES = { field: 32, item: 8 }
 
 /** So much may be repeated in any value, and at most so much in a large one. */
 const REPEATED = { leastBytes: 1_024, mostBytes: VALUE_LIMIT_BYTES / 8 }
@@ -36,6 +36,10 @@ const UNFIT = NaN
 /** msgpackr drops U+FEFF at the beginning of a long text. */
 const isPlainText = (text: string): boolean => text.isWellFormed() && !text.startsWith("\ufeff")
 
+/** A unit of UTF-16 takes one to three bytes in UTF-8. */
+const isLonger = (text: string, bytes: number): boolean =>
+  text.length > bytes || (3 * text.length > bytes && Buffer.byteLength(text) > bytes)
+
 /** Checks the parts of one value, each of them once, and estimates their sizes in bytes. */
 class Survey {
   /** The size of the parts that devalue would store only once. */
@@ -48,10 +52,10 @@ class Survey {
     this.#isListed = isListed
   }
 
-  sizeOf(value: unknown, depth: number, shortLength = SHORT_LENGTH.field): number {
+  sizeOf(value: unknown, depth: number, shortBytes = SHORT_BYTES.field): number {
     switch (typeof value) {
       case "string":
-        if (value.length > shortLength) return this.#once(value, depth)
+        if (isLonger(value, shortBytes)) return this.#once(value, depth)
         return isPlainText(value) ? 1 + value.length : UNFIT
       case "number":
         return Object.is(value, -0) ? UNFIT : 4
@@ -76,7 +80,7 @@ class Survey {
     const size = typeof value !== "string"
       ? this.#sizeOfObject(value, depth + 1)
       : isPlainText(value)
-      ? value.length
+      ? Buffer.byteLength(value)
       : UNFIT
     this.#sizes.set(value, size)
     return size
@@ -104,7 +108,7 @@ class Survey {
   #sizeOfItems(items: ReadonlyArray<unknown>, depth: number): number {
     let size = Object.values(items).length === items.length ? 1 : UNFIT
     for (let at = 0; at < items.length && !Number.isNaN(size); at++) {
-      size += at in items ? this.sizeOf(items[at], depth, SHORT_LENGTH.item) : UNFIT
+      size += at in items ? this.sizeOf(items[at], depth, SHORT_BYTES.item) : UNFIT
     }
     return size
   }
