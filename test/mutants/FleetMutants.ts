@@ -144,13 +144,16 @@ export const mutants: ReadonlyArray<Mutant> = [
     "leases.isHeld(claimOf(key), token) && ",
     ""
   ),
-  own(
-    "E33",
-    "A tag that is made anew has its old stamp",
-    "kv/commands/Filling.ts",
-    "TagKeys.stampOf(store.index, store.timeMillis)",
-    "TagKeys.stampOf(0, 0)"
-  ),
+  {
+    ...own(
+      "E33",
+      "A tag that is made anew has its old stamp",
+      "kv/commands/Filling.ts",
+      "TagKeys.stampOf(store.index, store.timeMillis)",
+      "TagKeys.stampOf(0, 0)"
+    ),
+    test: { file: "kv/leases/Tags.test.ts", name: "gives a tag that was deleted another stamp" }
+  },
   own(
     "E34",
     "A value whose tag is missing counts as a hit",

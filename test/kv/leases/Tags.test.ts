@@ -74,6 +74,15 @@ describe("a fill", () => {
     expect(seen).toEqual([125, 125, 500, 500].map((millis) => [seen[0]![0], millis]))
   })
 
+  it("gives a tag that was deleted another stamp", () => {
+    const replica = new ScriptReplica()
+    const [first, second] = [1, 2].map((number) => {
+      claim(replica, number)()
+      return replica.send("GETDEL", TAG)
+    })
+    expect(second).not.toEqual(first)
+  })
+
   it("with five tags mostly passes 1,000 deletions of others", () => {
     const deleted = new DeletedTags()
     const numbers = [...Array(1_000).keys()]
