@@ -24,11 +24,19 @@ const FORMAT = "shelf"
 /** The values that are discarded in an outage leave the rest to the invalidations. */
 const DISCARDED_BYTES = UNSENT_BYTES / 4
 
+/** The leader cannot shed a value that has no claim, so only this much of them is in flight. */
+const PUT_BYTES = 1024 * 1024
+
+const TOO_MANY = "too many values are being written at once"
+
 const TOO_LONG = `it has more than ${Command.VALUE_LIMIT_BYTES} bytes`
 
 const packedOf = (item: Api.Item): Envelope.Packed => ({ ...item, format: FORMAT, tags: undefined })
 
 const keyOf = (name: string): Key => orThrow(Arguments.key(name))
+
+/** The cluster has refused a claim or its value, or the claim was lost to a write or to shedding. */
+type Failure = "Refused" | "Lost"
 
 class Shelf implements Api.Shelf {
   readonly meter: Api.Shelf["meter"]
@@ -38,6 +46,7 @@ class Shelf implements Api.Shelf {
   readonly #report: Report
   /** How many calls of `contend` have not ended, by name. */
   readonly #claims = new Map<string, number>()
+  #putBytes = 0
 
   constructor(
     { clock, requests, runUncounted }: Parts,
@@ -91,9 +100,10 @@ class Shelf implements Api.Shelf {
     new Promise((resolve) => {
       if (!mayWait && this.#claims.has(name)) return resolve({})
       this.#claims.set(name, 1 + (this.#claims.get(name) ?? 0))
-      let [hasWaited, isRefused] = [false, false]
-      let end: (isRefused: boolean) => void
-      const ended = new Promise<boolean>((done) => end = done)
+      let hasWaited = false
+      let failure: Failure | undefined
+      let end: (failure: Failure | undefined) => void
+      const ended = new Promise<Failure | undefined>((done) => end = done)
       const call: Call = {
         isRefresh: false,
         outdated: revision,
@@ -101,6 +111,7 @@ class Shelf implements Api.Shelf {
           hasWaited = true
           if (!mayWait) resolve({})
         },
+        notStored: () => failure ??= "Lost",
         reads: undefined,
         timeoutMillis: undefined,
         parent: undefined,
@@ -111,7 +122,7 @@ class Shelf implements Api.Shelf {
             ? loaded(Exit.fail("unused"))
             : resolve({ ticket: this.#ticketOf(name, revision, loaded, ended) }),
         report: (mishap, ...rest) => {
-          isRefused = true
+          failure = "Refused"
           if (mishap !== "NotLoaded") this.#report(mishap, ...rest)
         },
         observer: undefined
@@ -121,7 +132,7 @@ class Shelf implements Api.Shelf {
         if (left === 0) this.#claims.delete(name)
         else this.#claims.set(name, left)
         resolve(Exit.isSuccess(exit) ? { payload: exit.value[0] as Uint8Array } : {})
-        end(isRefused)
+        end(failure)
       })
     })
 
@@ -130,7 +141,7 @@ class Shelf implements Api.Shelf {
     const key = this.#keyOf(name)
     const fill = Envelope.fill(this.#settings.prefix, key, 0, packedOf(item))
     const words = fill && Command.words("set", key, fill.value, "px", String(fill.ttlMillis))
-    const error = words === undefined ? new Error(TOO_LONG) : await this.#write(
+    const error = words === undefined ? new Error(TOO_LONG) : await this.#writeValue(
       revision === undefined ? Command.encodeCall(words) : Requests.ifRevision(key, revision, words)
     )
     if (error === undefined) return
@@ -155,6 +166,14 @@ class Shelf implements Api.Shelf {
     return orThrow(this.#settings.keyOf(name))
   }
 
+  async #writeValue(command: Uint8Array): Promise<unknown> {
+    if (this.#putBytes >= PUT_BYTES) return new Error(TOO_MANY)
+    this.#putBytes += command.length
+    const error = await this.#write(command)
+    this.#putBytes -= command.length
+    return error
+  }
+
   /** Resolves with the error, if there is one: `DOWN` as soon as an outage shows. */
   #write(command: Uint8Array): Promise<unknown> {
     const { loading: { outages }, writeThen } = this.#requests
@@ -168,15 +187,14 @@ class Shelf implements Api.Shelf {
     })
   }
 
-  /** `ended` tells whether the cluster has refused the claim or the value. */
   #ticketOf(
     name: string,
     revision: number,
     loaded: Parameters<Call["load"]>[2],
-    ended: Promise<boolean>
+    ended: Promise<Failure | undefined>
   ): Api.Ticket {
     let isOpen = true
-    const close = (values: Parameters<typeof loaded>[0]): Promise<boolean> => {
+    const close = (values: Parameters<typeof loaded>[0]): typeof ended => {
       if (isOpen) loaded(values)
       isOpen = false
       return ended
@@ -184,8 +202,12 @@ class Shelf implements Api.Shelf {
     return {
       store: async (item) => {
         if (!isOpen) return await this.put(name, item, revision)
-        const isLeftOut = await close(Exit.succeed([item])) || item.freshMillis === 0
-        if (isLeftOut && revision > 0) await this.discard(name)
+        const failure = await close(Exit.succeed([item]))
+        if (revision === 0) return
+        if (failure === "Refused" || item.freshMillis === 0) return await this.discard(name)
+        if (failure === undefined) return
+        const key = this.#keyOf(name)
+        await this.#write(Requests.ifRevision(key, revision, Command.words("del", key)))
       },
       release: () => void close(Exit.fail("released"))
     }

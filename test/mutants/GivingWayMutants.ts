@@ -46,9 +46,9 @@ export const mutants: ReadonlyArray<Mutant> = [
   named(
     own(
       "GW05",
-      "A fill that replaces a value is shed",
+      "A fill that needs no memory is shed",
       "Shedding.ts",
-      " || store.keys.get(each.key) !== undefined",
+      " - (old ? store.sizeOf(old) : 0)",
       ""
     ),
     "Shedding",
@@ -81,7 +81,7 @@ export const mutants: ReadonlyArray<Mutant> = [
       "GW08",
       "One value of cached lifts the limit for all other keys",
       "Eviction.ts",
-      "Math.min(ceilingOf(store), allowed + step * (Math.ceil(reloadableBytes / step) + 1))",
+      "Math.min(ceilingOf(store), allowed + step * steps)",
       "ceilingOf(store)"
     ),
     "Reloadable",
@@ -97,5 +97,21 @@ export const mutants: ReadonlyArray<Mutant> = [
     ),
     "Reloadable",
     "a long value that is overwritten in place stays"
+  ),
+  named(
+    own("GW10", "Other keys take the room of evicted values", "Eviction.ts", " - freedBytes)", ")"),
+    "Reloadable",
+    "a burst cannot take the room of evicted values twice"
+  ),
+  named(
+    own(
+      "GW11",
+      "Fills ignore the room that the other keys leave",
+      "Shedding.ts",
+      " && bytes + addedBytes <= roomBytes",
+      ""
+    ),
+    "Shedding",
+    "fills in flight leave room for other writes if an eviction lowers the limit before them"
   )
 ]

@@ -1,6 +1,7 @@
 /** One cluster holds sessions and the values of `cached`, under the default policy. */
 import { afterEach, expect, it, vi } from "vitest"
 import { nextCache } from "../../src/adapters/next/index.js"
+import { internalsOf } from "../../src/api/Stores.js"
 import { connect, json } from "../../src/promise/index.js"
 import type { Node } from "./Cluster.js"
 import { cleanUp, Cluster } from "./Cluster.js"
@@ -108,4 +109,33 @@ it("a flood of loads at followers gets its values, and leaves room for other wri
   expect(await infoOf(leader, "shed_values")).toBeGreaterThan(0)
   expect(await infoOf(leader, "used_memory_peak")).toBeLessThan(1.25 * LIMIT_BYTES)
   expect(await infoOf(leader, "used_memory_reloadable")).toBeGreaterThan(LIMIT_BYTES / 2)
+})
+
+const shelfOf = (cache: object, onError = () => {}) =>
+  internalsOf(cache).shelf({ prefix: "page:", maxWaitMillis: 60_000, onError })
+
+const pageOf = (bytes: number) => ({
+  payload: new Uint8Array(bytes),
+  freshMillis: 3_600_000,
+  staleMillis: 0
+})
+
+it("a page of Next.js is discarded if its successor is shed", async () => {
+  await using cache = await connectTo((await start(1)).leader)
+  const shelf = shelfOf(cache)
+  await shelf.put("home", pageOf(100))
+  const { ticket } = await shelf.contend("home", (await shelf.look("home", []))!.revision, true)
+  await ticket!.store(pageOf(2 * LIMIT_BYTES))
+  expect(await cache.get("page:home")).toBeUndefined()
+})
+
+it("a burst of pages without claims leaves room for other writes", async () => {
+  await using cache = await connectTo((await start(1)).leader)
+  const onError = vi.fn<() => void>()
+  const shelf = shelfOf(cache, onError)
+  const puts = numbers(200).map((at) => shelf.put(`${at}`, pageOf(50_000)))
+  await Promise.all([...puts, cache.set("session", "1")])
+  expect(onError).toHaveBeenCalled()
+  await shelf.put("later", pageOf(50_000))
+  expect(await cache.get("page:later")).toBeDefined()
 })

@@ -1,6 +1,6 @@
 /**
  * Keeps a flood of loads from filling the memory under `noeviction` (docs/adr/0012-memory.md). If
- * eviction does not keep up, the leader logs the fill of a new key without its value and its token.
+ * eviction does not keep up, the leader logs a fill that needs memory without its value and its token.
  * The loading cache then gets the same reply as for a load that was invalidated: it returns the
  * value, and does not store it. All other commands of the entry stay as they are.
  */
@@ -61,12 +61,13 @@ export class Shedding {
     }
     const ceilingBytes = Eviction.ceilingOfValues(store)
     const beforeBytes = store.usedBytes + this.#pendingBytes
+    const roomBytes = Eviction.roomOfValues(store) - this.#pendingBytes
     let bytes = 0
     const admitted = commands.map((each) => {
-      // A fill that replaces a value always passes, or the older value would outlive a newer load.
-      if (each._tag !== "Fill" || store.keys.get(each.key) !== undefined) return each
-      const addedBytes = this.#growthBy(each)
-      const fits = beforeBytes + bytes < ceilingBytes &&
+      const addedBytes = each._tag === "Fill" ? this.#growthBy(each) : 0
+      if (addedBytes <= 0) return each
+      // The limit in the log may fall before this fill is applied, but always leaves `roomBytes`.
+      const fits = beforeBytes + bytes < ceilingBytes && bytes + addedBytes <= roomBytes &&
         beforeBytes + bytes + addedBytes <= (store.limitBytes || Infinity)
       if (fits) bytes += addedBytes
       else store.shedValues++
@@ -78,9 +79,11 @@ export class Shedding {
   }
 
   #growthBy({ key, tags, value }: Fill): number {
+    const store = this.#store
+    const old = store.keys.get(key)
     return tags.reduce(
-      (sum, tag) => sum + (this.#store.keys.get(tag) === undefined ? sizeOf(tag, STAMP_BYTES) : 0),
-      sizeOf(key, value.length + STAMP_BYTES * tags.length)
+      (sum, tag) => sum + (store.keys.get(tag) === undefined ? sizeOf(tag, STAMP_BYTES) : 0),
+      sizeOf(key, value.length + STAMP_BYTES * tags.length) - (old ? store.sizeOf(old) : 0)
     )
   }
 }

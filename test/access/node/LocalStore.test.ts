@@ -50,7 +50,7 @@ describe("while nothing is written", () => {
       time.passedMillis += 1_000
       read(`GET ${key}`)
     }
-    const chosen = Eviction.choose(store, { bytes: Infinity, heapBytes: 0 })
+    const chosen = Eviction.choose(store, { bytes: Infinity, heapBytes: 0 }).evicted
     expect(chosen.map(({ key }) => key).join("")).toBe(keys)
   })
 

@@ -138,6 +138,21 @@ describe("in a store that is full of values", () => {
     expect(replies.indexOf(OUT_OF_MEMORY)).toBeLessThanOrEqual(113)
   })
 
+  it("a burst cannot take the room of evicted values twice", () => {
+    const replica = new ScriptReplica()
+    for (let at = 0; at < 99; at++) replica.send(...set(LINE + SESSION, `p:${at}`))
+    limit(replica, LIMIT_BYTES)
+    lead(replica)
+    let count = 0
+    for (const burst of [80, 500]) {
+      for (let at = 0; at < burst; at++) {
+        count += +(replica.send(...set(SESSION, `${count}`)) === "OK")
+      }
+      replica.apply(Command.decode(Eviction.propose(replica.store)!)!)
+    }
+    expect(count).toBeLessThanOrEqual(113)
+  })
+
   it("no entry evicts more keys than under other policies", () => {
     const replica = filled()
     limit(replica, 1)

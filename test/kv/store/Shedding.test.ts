@@ -1,4 +1,4 @@
-/** A leader whose evictions do not keep up logs the fills of new keys without their values. */
+/** A leader whose evictions do not keep up logs the fills that need memory without their values. */
 import { expect, it } from "vitest"
 import * as Command from "../../../src/contract/Command.js"
 import type { Key } from "../../../src/contract/Key.js"
@@ -46,7 +46,12 @@ class Leader extends ScriptReplica {
   }
 }
 
-const overfull = (): Leader => new Leader("p:old", LINE.padEnd(1.2 * LIMIT_BYTES))
+/** The limit in the log is that of a store full of values, and the eviction is still to come. */
+const overfull = (): Leader => {
+  const leader = new Leader("p:old", LINE.padEnd(0.99 * LIMIT_BYTES))
+  leader.send("APPEND", "p:old", " ".repeat(0.2 * LIMIT_BYTES))
+  return leader
+}
 
 it("a new value is refused like one that was invalidated, and the rest of its batch is done", () => {
   const leader = overfull()
@@ -105,6 +110,29 @@ it("a value that would make the store refuse all writes is shed", () => {
   const leader = new Leader("session", "x".repeat(LIMIT_BYTES / 2))
   expect(leader.apply(leader.logged(leader.fill("p:1", 0.6 * LIMIT_BYTES)))).toBe(LEASE_LOST)
   expect(leader.apply(leader.logged(leader.fill("p:2", 0.4 * LIMIT_BYTES)))).toBe("OK")
+})
+
+it("a value that replaces a smaller one is shed like a new one", () => {
+  const leader = overfull()
+  leader.send("SET", "p:small", LINE, "PX", "1000")
+  expect(leader.apply(leader.logged(leader.fill("p:small")))).toBe(LEASE_LOST)
+})
+
+it("a value that cannot stay beside the other keys is shed, and so evicts no other value", () => {
+  const leader = new Leader("p:old", LINE.padEnd(0.5 * LIMIT_BYTES))
+  leader.send("SET", "session", "x".repeat(0.4 * LIMIT_BYTES))
+  expect(leader.apply(leader.logged(leader.fill("p:1", 0.62 * LIMIT_BYTES)))).toBe(LEASE_LOST)
+})
+
+it("fills in flight leave room for other writes if an eviction lowers the limit before them", () => {
+  const leader = new Leader("p:old", LINE.padEnd(0.5 * LIMIT_BYTES))
+  leader.send("SET", "session", "x".repeat(0.97 * LIMIT_BYTES))
+  leader.send("DEL", "p:old")
+  const fills = Array.from({ length: 200 }, (_, at) => leader.fill(`p:${at}`))
+  const lowering = Command.decode(Eviction.propose(leader.store)!)!
+  const logged = fills.map((each, at) => leader.logged(each, 2 + at))
+  for (const each of [lowering, ...logged]) leader.apply(each)
+  expect(leader.send("SET", "a", "1")).toBe("OK")
 })
 
 it("fills that were applied count only as long as their values stay", () => {
