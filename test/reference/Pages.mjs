@@ -35,7 +35,10 @@ const locate = ({ items, page }) => {
   })
 }
 
-const keyOf = (reflection) => `${placeOf(reflection)}:${reflection.name}`
+/** Types that inherit a member from one generic interface can give it different choices. */
+const choicesOf = ({ type }) => type?.types?.every((each) => each.type === "literal") ? type : ""
+
+const keyOf = (reflection) => `${placeOf(reflection)}:${reflection.name}:${choicesOf(reflection)}`
 
 /** How much an interface takes from others. One that picks from another comes after all. */
 const borrowing = ({ reflection }) =>
