@@ -1,5 +1,5 @@
 /**
- * The name of a test file says when it runs (docs/contributing.md):
+ * The name of a test file says when it runs (docs/contributing/README.md):
  *
  * - `*.test.ts` takes less than 3 s, or is the main test of a part: `npm test`.
  * - `*.medium.test.ts` takes longer, and still runs for every commit: `npm run test:medium`.

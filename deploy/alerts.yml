@@ -11,7 +11,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} knows no leader, and refuses writes: check the quorum"
-          runbook: docs/operations.md#a-lost-majority
+          runbook: docs/recovery.md#quorum-loss
 
       - alert: RaftcacheMemberDown
         expr: raftcache_member_connected == 0
@@ -61,7 +61,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has seen more than 5 new leaders in 15 minutes"
-          runbook: docs/operations.md#elections-without-a-failure
+          runbook: docs/recovery.md#frequent-leader-elections
 
       - alert: RaftcacheUnknownWrites
         expr: increase(raftcache_unknown_writes_total[5m]) > 0
@@ -133,7 +133,7 @@ groups:
           severity: critical
         annotations:
           summary: "The disk of {{ $labels.instance }} has used 90% of its space or inodes, or snapshots cannot be written"
-          runbook: docs/operations.md#a-full-disk
+          runbook: docs/recovery.md#a-full-disk
 
       # A cache that evicts keys stays at its limit, and refuses nothing. A node with few evictable
       # keys is judged by its recent evictions. Under noeviction, the values of `cached` give way,
@@ -157,7 +157,7 @@ groups:
           summary: >-
             Keys that are not evicted take 90% of the limit of {{ $labels.instance }}, or writes are
             refused with -OOM
-          runbook: docs/operations.md#limit-the-memory
+          runbook: docs/operations.md#memory-limit-and-eviction
 
       - alert: RaftcacheCertificateExpires
         expr: raftcache_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -173,7 +173,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has found that the data of the members differ"
-          runbook: docs/operations.md#replicas-differ
+          runbook: docs/recovery.md#replicas-differ
 
       # An idle cluster compares nothing, and neither does a single node.
       - alert: RaftcacheNotCompared
@@ -185,7 +185,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} last compared its data {{ $value }} s ago"
-          runbook: docs/operations.md#replicas-differ
+          runbook: docs/recovery.md#replicas-differ
 
       - alert: RaftcacheWrongClock
         expr: raftcache_clock_error_seconds != 0
@@ -194,7 +194,7 @@ groups:
           severity: warning
         annotations:
           summary: "The clock of {{ $labels.instance }} is off by {{ $value }} s"
-          runbook: docs/operations.md#a-wrong-clock
+          runbook: docs/recovery.md#clock-skew
 
       - alert: RaftcacheLogTimeAhead
         expr: raftcache_log_time_ahead_seconds > 0 and raftcache_is_leader == 1
@@ -203,7 +203,7 @@ groups:
           severity: critical
         annotations:
           summary: "No key expires for {{ $value }} s. If the clocks are right: raftcache reset-time"
-          runbook: docs/operations.md#a-wrong-clock
+          runbook: docs/recovery.md#clock-skew
 
       - alert: RaftcacheDamagedFile
         expr: increase(raftcache_damaged_files_total[1d]) > 0
@@ -211,4 +211,4 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has found a damaged file: check its disk"
-          runbook: docs/operations.md#a-file-rots-while-the-node-runs
+          runbook: docs/recovery.md#file-corruption-on-a-running-node

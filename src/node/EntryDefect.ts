@@ -9,7 +9,8 @@ export class EntryDefect extends Error {
   constructor(index: Index, command: string | undefined, thrown: unknown) {
     super(
       `entry ${index} of the log${command === undefined ? "" : ` (${command})`} cannot be ` +
-        "applied. If it stops every node, follow docs/operations.md#an-entry-stops-every-node\n" +
+        "applied. If it stops every node, follow " +
+        "docs/recovery.md#all-nodes-crash-on-the-same-log-entry\n" +
         String(Predicate.hasProperty(thrown, "stack") ? thrown.stack : thrown)
     )
     this.stack = `${this.name}: ${this.message}`

@@ -17,5 +17,5 @@ export const replace = (id: NodeId): string => text("NEW", ` --replaces ${id}`)
 /** Peers cannot tell an old copy of a folder from an original whose copy has run in its place. */
 export const replaceUnlessCopied = (id: string): string =>
   "If a copy of its folder has run elsewhere, as for staging, keep all folders, and see " +
-  "docs/operations.md#locked-out-by-a-copy. " +
+  "docs/recovery.md#locked-out-by-a-copy. " +
   `Otherwise stop that node, and replace it: ${replace(id)}`

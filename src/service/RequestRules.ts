@@ -24,7 +24,7 @@ export const DIVERGED = {
   _tag: "Refused",
   reason: "Behind",
   busy: "this node has counted a script otherwise than the leader, and applies nothing more. " +
-    "Follow docs/operations.md#replicas-differ"
+    "Follow docs/recovery.md#replicas-differ"
 } as const
 
 /** Adds to the text of a refusal what the node is busy with. */

@@ -1,7 +1,8 @@
 /**
  * Runs the programs of a release's README, guides and docs/examples with the built package of the
- * working tree (docs/contributing.md#what-users-can-rely-on). It uses the release's own tests of
- * these programs, so a program still runs after the working tree has deleted it with its test.
+ * working tree (docs/contributing/README.md#what-users-can-rely-on). It uses the release's own
+ * tests of these programs, so a program still runs after the working tree has deleted it with its
+ * test.
  */
 import { execFileSync, spawnSync } from "node:child_process"
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"

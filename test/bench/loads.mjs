@@ -1,6 +1,6 @@
 /**
  * Runs the loads of test/loads in virtual time, and prints the means over some seeds
- * (docs/contributing.md#change-admission).
+ * (docs/contributing/README.md#change-admission).
  *
  *   npm run bench -- loads [PATTERN] [--seeds 3]
  */

@@ -1,6 +1,7 @@
 /**
  * Measures what a cluster still confirms when it is offered more writes than it can carry, and how
- * soon it recovers (docs/performance.md#overload). It needs Linux and a C compiler.
+ * soon it recovers (docs/contributing/README.md#the-overload-benchmark). It needs Linux and a C
+ * compiler.
  *
  *   npm run bench -- overload [CLIENT:LOAD:FACTOR...] [--seconds 20] [--sync-millis 10]
  *

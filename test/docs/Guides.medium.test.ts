@@ -74,5 +74,6 @@ describe.each([
         console.log("done")
       }).pipe(Effect.scoped, Effect.provide(RaftCache.layerMemory), Effect.runPromise)`)
     assert.include(output, "done\n")
+    assert.notInclude(output, "not stored")
   })
 })

@@ -1,4 +1,4 @@
-/** The tables of docs/limits.md, generated from the constants that they describe. */
+/** The tables of docs/limits.md and of its reference, generated from their constants. */
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import { OVERDUE_KEYS, OVERDUE_LOADS, OVERDUE_MILLIS } from "../../src/access/loading/Loads.js"
 import { REPEATED_KEYS, REPEATED_MILLIS } from "../../src/access/loading/Process.js"
@@ -518,8 +518,12 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
 
 export const row = (...cells: ReadonlyArray<string>): string => `| ${cells.join(" | ")} |`
 
-export const limits = (): string =>
-  Object.entries(sections).map(([title, rows]) =>
+const COMMON = ["Keys and values", "Leases", "Members"]
+
+const tablesOf = (isCommon: boolean): string =>
+  Object.entries(sections).filter(([title]) => COMMON.includes(title) === isCommon).map((
+    [title, rows]
+  ) =>
     [
       `## ${title}\n`,
       row("what", "limit", "when the limit is exceeded"),
@@ -527,3 +531,7 @@ export const limits = (): string =>
       ...rows.map((cells) => row(...cells))
     ].join("\n")
   ).join("\n\n")
+
+export const common = (): string => tablesOf(true)
+
+export const further = (): string => tablesOf(false)

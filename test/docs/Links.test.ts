@@ -90,8 +90,10 @@ const RELEASED: Readonly<Record<string, ReadonlyArray<string>>> = {
     "a-lost-majority",
     "a-wrong-clock",
     "an-entry-stops-every-node",
+    "copy-a-cluster-for-staging",
     "elections-without-a-failure",
     "limit-the-memory",
+    "locked-out-by-a-copy",
     "memory-limit-and-eviction",
     "overload",
     "replicas-differ"

@@ -1,4 +1,4 @@
-/** The table of docs/mutants.md: how many mutants are checked in which way. */
+/** The table of docs/contributing/mutants.md: how many mutants are checked in which way. */
 import { mutants } from "../mutants/Mutants.js"
 
 export const counts = (): string => {

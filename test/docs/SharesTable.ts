@@ -1,4 +1,4 @@
-/** The table of shares in docs/limits.md. */
+/** The table of shares in docs/reference/limits.md. */
 import * as MemoryShares from "../../src/base/MemoryShares.js"
 import { row } from "./LimitsTable.js"
 

@@ -7,7 +7,7 @@ import { serve } from "../redis/FakeServer.js"
 import { filesIn, linksOf, read } from "./Markdown.js"
 
 /** These pages name the flags of test scripts, and explain how feature levels work. */
-const FOR_DEVELOPERS = /^docs\/(adr\/|architecture|contributing|how-it-is|mutants|simulation)/
+const FOR_DEVELOPERS = /^docs\/(adr\/|architecture|contributing\/)/
 
 const guides = ["README.md", ...filesIn("docs", ".md")].filter((page) => !FOR_DEVELOPERS.test(page))
 
@@ -72,7 +72,9 @@ it.scoped("a command that is quoted as unsupported gets the quoted error", () =>
 it.scoped("the commands that a script is said not to have are refused there", () =>
   Effect.gen(function*() {
     const { ask } = yield* serve()
-    const [, names] = /Others, such as (.*?), are refused/.exec(unwrapped("docs/scripts.md"))!
+    const [, names] = /Others, such as (.*?), are refused/.exec(
+      unwrapped("docs/reference/scripts.md")
+    )!
     for (const name of names!.match(/[A-Z]+/g)!) {
       const { message } = yield* Effect.flip(ask("EVAL", `return redis.call('${name}')`, "0"))
       assert.include(message, "not allowed from script", name)

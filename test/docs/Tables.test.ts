@@ -24,8 +24,12 @@ const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<strin
     missing: Effect.sync(RedisTable.missing)
   },
   "reference/metrics": { metrics: Effect.sync(MetricsTable.metrics) },
-  "mutants": { counts: Effect.sync(MutantsTable.counts) },
-  "limits": { limits: Effect.sync(LimitsTable.limits), shares: Effect.sync(SharesTable.shares) },
+  "contributing/mutants": { counts: Effect.sync(MutantsTable.counts) },
+  "limits": { limits: Effect.sync(LimitsTable.common) },
+  "reference/limits": {
+    limits: Effect.sync(LimitsTable.further),
+    shares: Effect.sync(SharesTable.shares)
+  },
   "configuration": { flags: Effect.sync(FlagsTable.flags), settings: SettingsTable.settings }
 }
 

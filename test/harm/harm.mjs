@@ -1,7 +1,7 @@
 /**
  * Shows what ordinary programs suffer in faults, and whether the working tree makes that worse than
- * a commit (docs/contributing.md#see-what-a-change-costs). Exits with 1 if a figure is worse, and
- * with 2 if it cannot compare.
+ * a commit (docs/contributing/README.md#see-what-a-change-costs). Exits with 1 if a figure is
+ * worse, and with 2 if it cannot compare.
  */
 import { availableParallelism } from "node:os"
 import { parseArgs } from "node:util"

@@ -247,6 +247,26 @@ const checkRollup = async (parent, archive, effect) => {
   console.log(`the archive, beside ${effect ?? "neither"}: runs in a bundle of Rollup`)
 }
 
+/** Starts the two processes of docs/application.md, and compares the output of its `curl` lines. */
+const runShop = (folder, code, page) =>
+  withCluster(folder, async (port) => {
+    writeFileSync(join(folder, "shop.mjs"), code)
+    const ports = [await freePort(), await freePort()]
+    const shops = ports.map((PORT) => {
+      const env = { ...process.env, CACHE_AT: `127.0.0.1:${port}`, PORT, SESSION_SECRET: "secret" }
+      return execute(process.execPath, ["shop.mjs"], { cwd: folder, env, timeout: 60_000 })
+    })
+    await Promise.all(shops.map((shop) => Promise.race([shop, once(shop.child.stdout, "data")])))
+    const requests = [...page.matchAll(/^\$ (curl .*)\n(.*)/gm)]
+    assert.notEqual(requests.length, 0)
+    for (const [, line, shown] of requests) {
+      const script = line.replace(/:300(\d)/, (_, at) => `:${ports[at]}`)
+      assert.equal((await execute("sh", ["-c", script], { cwd: folder })).stdout, shown)
+    }
+    for (const { child } of shops) child.kill()
+    for (const { stderr } of await Promise.all(shops)) assert.doesNotMatch(stderr, /not stored/)
+  })
+
 /** How to run the examples, by the file that their first line names. */
 const RUNNERS = {
   "app.mjs": runMember,
@@ -261,13 +281,13 @@ const RUNNERS = {
     writeFileSync(join(folder, "orders.mjs"), code)
     return runTest(folder, /(\/\/ orders\.test\.mjs[^]*?)```/.exec(page)[1])
   },
+  "shop.mjs": runShop,
   "visits.test.mjs": runTest,
   "crash.test.mjs": runTest
 }
 
-/** A block of install lines, and the example below it if that is a whole file. */
-const INSTALLATION =
-  /```console\n((?:\$ npm install .*\n)+)```\n(?:\n```js\n(\/\/ ([\w.]+)[^]*?)```)?/g
+/** A block of install lines, or an example that is a whole file, and needs the lines before it. */
+const BLOCK = /```console\n((?:\$ npm install .*\n)+)```|```js\n(\/\/ ([\w.]+)[^]*?)```/g
 
 const checkManual = async (parent) => {
   const pages = readdirSync(join(root, "docs"), { recursive: true }).filter((name) =>
@@ -278,7 +298,10 @@ const checkManual = async (parent) => {
   const unused = new Set(Object.keys(RUNNERS))
   for (const page of ["README.md", ...pages.map((name) => `docs/${name}`)]) {
     const text = readFileSync(join(root, page), "utf8")
-    for (const [, lines, code, file] of text.matchAll(INSTALLATION)) {
+    let lines
+    for (const [, install, code, file] of text.matchAll(BLOCK)) {
+      lines = install ?? lines
+      if (lines === undefined || (file !== undefined && !(file in RUNNERS))) continue
       if (!folders.has(lines)) {
         const cwd = mkdtempSync(join(parent, "manual-"))
         const script = lines.replaceAll(/^\$ /gm, "").replaceAll("$HOME/raftcache", root)

@@ -1,4 +1,7 @@
-/** The command `npm run mutants` (docs/mutants.md): checks mutants, and reports each in a line. */
+/**
+ * The command `npm run mutants` (docs/contributing/mutants.md): checks mutants, and reports each in
+ * a line.
+ */
 import { createHash } from "node:crypto"
 import { availableParallelism } from "node:os"
 import { parseArgs } from "node:util"
@@ -155,7 +158,8 @@ export const summarize = (verdicts: ReadonlyMap<string, Verdict>, chosen: number
   if (lost.length > 0) console.log(`The simulator has not found these: ${lost.join()}`)
   if (lost.length + idsOf("TestMisses").length > 0) {
     console.log(
-      "A harmful mutant is never retired: name a test that fails with it (docs/mutants.md)."
+      "A harmful mutant is never retired: name a test that fails with it " +
+        "(docs/contributing/mutants.md)."
     )
   }
   const isIdle = chosen > 0 && found.length === 0

@@ -1,6 +1,7 @@
 /**
  * `npm run mutants`: puts each of the bugs of test/mutants into the program, one at a time, and
- * lets the simulator or a named test find it. Exits with 1 if that fails (docs/mutants.md).
+ * lets the simulator or a named test find it. Exits with 1 if that fails
+ * (docs/contributing/mutants.md).
  *
  *   npm run mutants -- [--only ID,ID] [--no-search] [--seeds N] [--minutes N] [--workers N]
  *

@@ -1,4 +1,4 @@
-/** `raftcache backup` and `raftcache restore`, as docs/operations.md describes them. */
+/** `raftcache backup` and `raftcache restore`, as the manual describes them. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as FileSystem from "node:fs"
 import * as Path from "node:path"

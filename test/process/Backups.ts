@@ -1,4 +1,4 @@
-/** Restores backups, as docs/operations.md describes it. */
+/** Restores backups, as docs/recovery.md describes it. */
 import { assert } from "@effect/vitest"
 import { freePorts, Node, temporaryFolder } from "./Cluster.js"
 import { Program } from "./Program.js"

@@ -1,4 +1,4 @@
-/** The recipes of docs/operations.md for wrong clocks, rotten files and defects. */
+/** The recipes of docs/recovery.md for wrong clocks, rotten files and defects. */
 import { afterEach, describe, expect, it } from "@effect/vitest"
 import { readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"

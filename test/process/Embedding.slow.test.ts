@@ -104,11 +104,14 @@ describe("the README", () => {
     }
   })
 
-  it("has a test that passes in vitest", async () => {
+  it("leads to a test with Effect that passes in vitest", async () => {
     const folder = temporaryFolder()
     install(folder, true)
     symlinkSync(`${root}node_modules/vitest`, join(folder, "node_modules/vitest"))
-    writeFileSync(join(folder, "visits.test.mjs"), await exampleOf("README.md", "visits.test.mjs"))
+    writeFileSync(
+      join(folder, "visits.test.mjs"),
+      await exampleOf("docs/testing.md", "visits.test.mjs")
+    )
     const { status, stderr, stdout } = spawnSync(
       process.execPath,
       [`${root}node_modules/vitest/vitest.mjs`, "run"],

@@ -1,7 +1,7 @@
 /**
- * Says whether the working tree behaves like a commit (docs/contributing.md#prove-a-refactoring).
- * Exits with 1 at the first run whose hash differs, and with 2 if it cannot compare, or if no run
- * has executed a changed line.
+ * Says whether the working tree behaves like a commit
+ * (docs/contributing/README.md#prove-a-refactoring). Exits with 1 at the first run whose hash
+ * differs, and with 2 if it cannot compare, or if no run has executed a changed line.
  *
  *   npm run unchanged -- COMMIT [--seeds 15] [--only PATTERN] [--accept-unexecuted]
  */

@@ -57,4 +57,4 @@ export const describe = ({ outvoted, suspects }: Omit<ComparisonRules, "members"
     ? `the data of ${outvoted.join(" and ")} differ from those of the majority`
     : `the data of ${suspects.join(" and ")} differ, and no majority agrees`) +
   ". The replicas have diverged, because of a bug in raftcache or faulty hardware. Follow " +
-  "docs/operations.md#replicas-differ"
+  "docs/recovery.md#replicas-differ"

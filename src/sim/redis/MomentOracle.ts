@@ -2,7 +2,7 @@
  * Checks the replies to PTTL, and to transactions that only read. All commands of such a request
  * must show the state at one index, in every read mode. A TTL must be positive, must not exceed
  * what is left by the time of the log, and must be within 50 ms of what is left by the leader's
- * clock (docs/consistency.md#ttl).
+ * clock (docs/reference/consistency.md#ttl).
  */
 import type { Host } from "../cluster/Host.js"
 import type { World } from "../engine/World.js"

@@ -4,8 +4,8 @@
  * checks that each of them takes effect first or never.
  *
  * These are the writes of its own connection, and those that a client may have given up
- * (docs/consistency.md#a-write-that-has-timed-out). A node cannot know whether a close is on its
- * way, so an old write counts even if its connection stays open.
+ * (docs/reference/consistency.md#a-write-that-has-timed-out). A node cannot know whether a close is
+ * on its way, so an old write counts even if its connection stays open.
  */
 import type { Sender } from "../../node/requests/Sender.js"
 import type { HeldWrites } from "../../redis/server/HeldWrites.js"

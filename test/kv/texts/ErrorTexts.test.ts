@@ -1,6 +1,7 @@
 /**
  * A script can store an error text, so the released texts are replicated state
- * (docs/contributing.md#error-texts). With `RAFTCACHE_RELEASE=COMMIT`, this test writes their list.
+ * (docs/contributing/README.md#error-texts). With `RAFTCACHE_RELEASE=COMMIT`, this test writes
+ * their list.
  */
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -24,6 +25,6 @@ it("the sources have every released error text", async () => {
     if (at >= 0) missing.splice(at, 1)
   }
   const advice = "Replicas of two versions would differ. Restore these texts " +
-    "(docs/contributing.md#error-texts)"
+    "(docs/contributing/README.md#error-texts)"
   assert.deepStrictEqual(missing, [], advice)
 })

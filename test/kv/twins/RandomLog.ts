@@ -54,7 +54,10 @@ const DRAWS = 150
 /** The thresholds of production, with fewer tables and smaller pages, which are faster to create. */
 const STANDARD: Layout.Layout = { ...Layout.standard, tables: 16, pageBytes: 65_536 }
 
-/** Values have one of these lengths, give or take a byte (docs/how-it-is-tested.md#twins). */
+/**
+ * Values have one of these lengths, give or take a byte
+ * (docs/contributing/how-it-is-tested.md#twins).
+ */
 const LENGTHS = [1, 2, 2, 16, 44, 64, 255, 1_024, 4_096, 8_192]
 
 /** As many keys as one advance of the clock removes in production. */

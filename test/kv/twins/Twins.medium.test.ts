@@ -1,7 +1,7 @@
 /**
  * No state that is local to a replica may change the result of a log entry
- * (docs/how-it-is-tested.md#twins). `RAFTCACHE_TWINS_MINUTES=10` runs new seeds for that time, and
- * `RAFTCACHE_TWINS_SEED=7` runs one seed.
+ * (docs/contributing/how-it-is-tested.md#twins). `RAFTCACHE_TWINS_MINUTES=10` runs new seeds for
+ * that time, and `RAFTCACHE_TWINS_SEED=7` runs one seed.
  */
 import { randomInt } from "node:crypto"
 import { it } from "vitest"
