@@ -1,5 +1,5 @@
 /**
- * The lists of docs/redis-commands.md: every command, how they differ from those of Redis, and the
+ * The lists of the pages on Redis commands: every command, how they differ from those of Redis, and the
  * commands of Redis that are not supported.
  */
 import type { Group } from "../../src/kv/commands/Description.js"

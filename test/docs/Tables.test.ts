@@ -20,9 +20,9 @@ const writes = process.env["RAFTCACHE_DOCS_WRITE"] === "1"
 const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<string>>>>> = {
   "redis-commands": {
     commands: Effect.sync(RedisTable.commands),
-    differences: Effect.sync(RedisTable.differences),
     missing: Effect.sync(RedisTable.missing)
   },
+  "reference/redis-commands": { differences: Effect.sync(RedisTable.differences) },
   "reference/metrics": { metrics: Effect.sync(MetricsTable.metrics) },
   "contributing/mutants": { counts: Effect.sync(MutantsTable.counts) },
   "limits": { limits: Effect.sync(LimitsTable.common) },

@@ -144,7 +144,7 @@ const LOADS = { ...DELETES, flags: ["write", "denyoom", "noscript"] }
 
 const CALLS = {
   ...LEVEL,
-  differs: "A library keeps nothing between calls ([functions](scripts.md#functions))."
+  differs: "A library keeps nothing between calls ([functions](../scripts.md#functions))."
 }
 
 const SINCE = "7.0.0"

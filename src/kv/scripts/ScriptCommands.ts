@@ -103,7 +103,7 @@ const evaluating = (name: string, since: string, summary: string, find: Find): D
   const isSha = name.includes("sha")
   const call = run(isSha, name.endsWith("_ro"), find)
   return calling(name, isSha ? "sha1" : "script", since, call, summary, {
-    differs: "At the limit of time, it is stopped and undone ([scripts](scripts.md))."
+    differs: "At the limit of time, it is stopped and undone ([scripts](../scripts.md))."
   })
 }
 

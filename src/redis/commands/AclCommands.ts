@@ -140,8 +140,8 @@ const subcommandsOf = (registry: Registry): ReadonlyArray<RedisCommand> => [
   ),
   local("acl|list", "", 2, "6.0.0", list, "Returns the permissions of all users.", AS_WRITTEN),
   task("acl|load", "", 2, "6.0.0", load, "Reads the users file of this node again.", {
-    differs:
-      "Keeps [most connections](permissions.md#change-users) open. Not allowed in a transaction.",
+    differs: "Keeps [most connections](../permissions.md#change-users) open. " +
+      "Not allowed in a transaction.",
     isBarrier: true
   }),
   local(

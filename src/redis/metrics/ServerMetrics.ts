@@ -13,7 +13,8 @@ import type { Calls } from "./CommandStats.js"
 /**
  * The version of Redis whose commands this server has. Libraries choose their features by it:
  * redis-py refuses client-side caching below 7.4. Replies that have changed since 7.0 keep their
- * older form (docs/redis-commands.md), and scripts have their own version (RedisLibrary.ts).
+ * older form (docs/reference/redis-commands.md), and scripts have their own version
+ * (RedisLibrary.ts).
  */
 export const REDIS_VERSION = "7.4.0"
 
