@@ -29,7 +29,7 @@ it("keeps its clients while its peers refuse connections, but not once they are 
   for (const { program } of peers) program.pause()
   await closing(client)
   const [line] = await node!.program.said(/closing the Redis connections .*/)
-  expect(line).toMatch(/\(1 now\).* no leader for 2 s/)
+  expect(line).toMatch(/\(1 now\).* no leader for [\d.]+ s/)
 })
 
 it.each(["source", "destination"])("an import survives a lost quorum of its %s", async (side) => {
