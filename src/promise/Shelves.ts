@@ -35,7 +35,7 @@ const packedOf = (item: Api.Item): Envelope.Packed => ({ ...item, format: FORMAT
 
 const keyOf = (name: string): Key => orThrow(Arguments.key(name))
 
-/** The cluster has refused a claim or its value, or the claim was lost to a write or to shedding. */
+/** The cluster has refused a claim or its value, or a write or shedding has come first. */
 type Failure = "Refused" | "Lost"
 
 class Shelf implements Api.Shelf {

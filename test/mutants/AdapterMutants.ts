@@ -109,8 +109,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A value that is refused leaves the stale one",
     source: "analysis",
     file: "promise/Shelves.ts",
-    find: "isRefused = true",
-    replace: "",
+    find: "if (revision === 0) return",
+    replace: "if (revision >= 0) return",
     test: {
       file: "adapters/Marks.test.ts",
       name: "a value that is refused ends the stale one, with claims Always"

@@ -1,8 +1,8 @@
 /**
  * Keeps a flood of loads from filling the memory under `noeviction` (docs/adr/0012-memory.md). If
- * eviction does not keep up, the leader logs a fill that needs memory without its value and its token.
- * The loading cache then gets the same reply as for a load that was invalidated: it returns the
- * value, and does not store it. All other commands of the entry stay as they are.
+ * eviction does not keep up, the leader logs a fill that needs memory without its value and its
+ * token. The loading cache then gets the same reply as for a load that was invalidated: it returns
+ * the value, and does not store it. All other commands of the entry stay as they are.
  */
 import { Queue } from "../../base/Queue.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
