@@ -21,7 +21,7 @@ const noticesWith = (files: Readonly<Record<string, string>>) =>
   })
 
 describe("the notices of the bundles", () => {
-  it.scoped("have the licence of a package, its notice, and its legal comments", () =>
+  it.effect("have the licence of a package, its notice, and its legal comments", () =>
     Effect.gen(function*() {
       const code = "/** Adds. */\nadd()\n// From a book.\n// Copyright Ann\n"
       const notices = yield* noticesWith({ "licence.md": "Terms", NOTICE: "Bob", "lib/a.js": code })
@@ -30,13 +30,13 @@ describe("the notices of the bundles", () => {
       ])
     }))
 
-  it.scoped("have the Apache License if a comment refers to it", () =>
+  it.effect("have the Apache License if a comment refers to it", () =>
     Effect.gen(function*() {
       const notices = yield* noticesWith({ LICENSE: "", "lib/a.js": "/* Apache License 2.0 */" })
       expect(notices()).toContain("END OF TERMS AND CONDITIONS")
     }))
 
-  it.scoped("stop the build if a package has no licence", () =>
+  it.effect("stop the build if a package has no licence", () =>
     Effect.gen(function*() {
       expect(yield* noticesWith({})).toThrow(/cannot bundle @scope\/inner: .* no licence file/)
     }))

@@ -3,7 +3,7 @@
  * synchronous tests, which vitest does not do itself.
  */
 import { effect, flakyTest, it, layer, prop, scoped } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { afterEach } from "vitest"
 import { IS_LONG } from "./Long.js"
 import { turn } from "./Turn.js"

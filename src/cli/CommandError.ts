@@ -12,10 +12,10 @@ export const onSignal = <A, E, R, E2>(
   work: Effect.Effect<A, E, R>,
   then: Effect.Effect<A, E2>
 ): Effect.Effect<A, E | E2, R> =>
-  Effect.catchAllCause(
+  Effect.catchCause(
     Effect.interruptible(work),
     (cause): Effect.Effect<A, E | E2> =>
-      Cause.isInterruptedOnly(cause) ? then : Effect.failCause(cause)
+      Cause.hasInterruptsOnly(cause) ? then : Effect.failCause(cause)
   )
 
 /** Fails on a signal, so that no script takes unfinished work for a success. */

@@ -2,7 +2,7 @@
  * The flags of each command. Those of a node come from the tables that check the options of an
  * embedded node, except for the flags that only the command has.
  */
-import { Either, LogLevel, Struct } from "effect"
+import { Result, Struct } from "effect"
 import { availableParallelism } from "node:os"
 import * as Flag from "../live/options/Flag.js"
 import * as Kinds from "../live/options/OptionKinds.js"
@@ -91,7 +91,7 @@ export const ofProcess = {
     otherwise: "off",
     help: "serve /livez, /readyz, /leaderz, /metrics and a status page here, without a password"
   },
-  logLevel: { ...Flag.logLevel, section: "tuning", default: LogLevel.Info },
+  logLevel: { ...Flag.logLevel, section: "tuning", default: "Info" },
   logFormat: {
     ...Flag.choice(Logs.formats),
     placeholder: "FORMAT",
@@ -169,7 +169,7 @@ export const dev = {
   },
   data: { ...folder, default: "./data/dev", help: "the data of all nodes" },
   memory: { ...Flag.toggle, help: "keep the data in memory only" },
-  logLevel: { ...Flag.logLevel, default: LogLevel.Error }
+  logLevel: { ...Flag.logLevel, default: "Error" }
 } satisfies Flags.Table
 
 const positive = Flag.integer(1, Number.MAX_SAFE_INTEGER)
@@ -256,14 +256,14 @@ interface Range {
   readonly last: number | undefined
 }
 
-const parseRange = (text: string): Either.Either<Range, string> => {
+const parseRange = (text: string): Result.Result<Range, string> => {
   const found = /^(\d+)\.\.(\d*)$/.exec(text)
   const first = Number(found?.[1])
   const last = found?.[2] === "" ? undefined : Number(found?.[2])
   const isRange = found !== null && first <= (last ?? first) && (last ?? first) <= SEED_LIMIT
   return isRange
-    ? Either.right({ first, last })
-    : Either.left(`"${text}" is not A..B, two ascending numbers from 0 to ${SEED_LIMIT}`)
+    ? Result.succeed({ first, last })
+    : Result.fail(`"${text}" is not A..B, two ascending numbers from 0 to ${SEED_LIMIT}`)
 }
 
 const seed = Flag.integer(0, SEED_LIMIT)
@@ -311,7 +311,7 @@ export const sim = {
 export const demo = {
   seed: { ...seed, default: 1, help: "the random seed: each seed gives a different run" },
   nodes: {
-    ...Flag.refine(Flag.choice(["3", "5"]), (count) => Either.right(Number(count) as 3 | 5)),
+    ...Flag.refine(Flag.choice(["3", "5"]), (count) => Result.succeed(Number(count) as 3 | 5)),
     placeholder: "N",
     default: 3,
     help: "3 or 5"

@@ -23,7 +23,7 @@ const leader = (cluster: DevCluster.DevCluster) =>
     const term = Math.max(...known.map((status) => status.term))
     const followers = known.filter((status) => status.term === term)
     return 2 * followers.length > cluster.members.length
-      ? Option.fromNullable(followers.find((status) => status.role === "Leader"))
+      ? Option.fromNullishOr(followers.find((status) => status.role === "Leader"))
       : Option.none()
   })
 

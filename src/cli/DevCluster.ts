@@ -37,8 +37,8 @@ export interface Options {
 }
 
 interface Running {
-  readonly scope: Scope.CloseableScope
-  readonly cache: RaftCache.RaftCache["Type"]
+  readonly scope: Scope.Closeable
+  readonly cache: RaftCache.RaftCache["Service"]
 }
 
 interface Member {
@@ -77,7 +77,7 @@ const portTaken = (port: number): RedisServer.RedisServerError =>
 
 const canListen = (port: number): Effect.Effect<boolean> =>
   Transport.listen({ host: HOST, port }, (socket) => socket.destroy(), () => {}).pipe(
-    Effect.flatMap(({ close }) => Effect.async<void>((resume) => close(() => resume(Effect.void)))),
+    Effect.flatMap(({ close }) => Effect.callback<void>((resume) => close(() => resume(Effect.void)))),
     Effect.isSuccess
   )
 
@@ -159,14 +159,14 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
           return Effect.ensuring(stop(member), Effect.sync(() => void (member.isCutOff = false)))
         }),
       status: ({ running }) =>
-        Effect.transposeMapOption(Option.fromNullable(running), ({ cache }) => cache.status).pipe(
+        Effect.transposeMapOption(Option.fromNullishOr(running), ({ cache }) => cache.status).pipe(
           Effect.map(Option.getOrUndefined)
         )
     }
   })
 
 const httpOf = (member: Member) =>
-  Layer.scopedDiscard(Effect.gen(function*() {
+  Layer.effectDiscard(Effect.gen(function*() {
     if (member.http === undefined) return
     const { open } = yield* Effect.promise(() => import("./http/HttpPort.js"))
     const { address, attach } = yield* open(member.http)

@@ -77,11 +77,11 @@ const control = (cluster: DevCluster, key: string, id: string | undefined) => {
   if (member === undefined) return print("which node? press its number first")
   switch (key) {
     case "k":
-      return Effect.zipRight(print(`kill ${member.id}`), cluster.kill(member))
+      return Effect.andThen(print(`kill ${member.id}`), cluster.kill(member))
     case "r":
-      return Effect.zipRight(
+      return Effect.andThen(
         print(`restart ${member.id}`),
-        Effect.catchAll(cluster.start(member), ({ message }) => print(message))
+        Effect.catch(cluster.start(member), ({ message }) => print(message))
       )
     default:
       member.isCutOff = true

@@ -2,8 +2,7 @@
  * Logging of the command-line programs: one line per message, on stderr, so that stdout contains
  * only what the user asked for. An application that embeds the cache has its own loggers.
  */
-import type { LogLevel } from "effect"
-import { Effect, FiberRef, FiberRefs, Layer, Logger } from "effect"
+import { Effect, FiberRef, FiberRefs, Layer, Logger, type LogLevel, References } from "effect"
 
 /** `logfmt` is `key=value` pairs. */
 export const formats = ["logfmt", "json"] as const
@@ -34,7 +33,7 @@ const logger = Logger.withConsoleError(
 export const layer = (level: LogLevel.LogLevel): Layer.Layer<never> =>
   Layer.merge(
     Logger.replace(Logger.defaultLogger, logger),
-    Logger.minimumLogLevel(level)
+    Layer.succeed(References.MinimumLogLevel, level)
   )
 
 /** Sets the format of all layers within an effect. */

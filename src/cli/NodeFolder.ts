@@ -19,9 +19,9 @@ export const failIfReplaced =
   (folder: string) =>
   <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | CommandError, R> =>
     Effect.uninterruptibleMask((restore) =>
-      Effect.tapErrorCause(restore(node), (cause) => {
+      Effect.tapCause(restore(node), (cause) => {
         const message = `${folder} was replaced while the node ran. Put the original folder back`
-        return Cause.isInterruptedOnly(cause)
+        return Cause.hasInterruptsOnly(cause)
           ? Effect.whenEffect(new CommandError({ message }), isMarked(folder))
           : Effect.void
       })

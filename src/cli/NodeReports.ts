@@ -40,9 +40,9 @@ export const starting = (
 const RETRY_MILLIS = 100
 
 /** Completes when the node has served a linearizable read. */
-export const caughtUp = (node: Node["Type"]): Effect.Effect<void> =>
+export const caughtUp = (node: Node["Service"]): Effect.Effect<void> =>
   Effect.gen(function*() {
-    const read = Effect.async<ReadOutcome>((resume) =>
+    const read = Effect.callback<ReadOutcome>((resume) =>
       node.read((outcome) => resume(Effect.succeed(outcome)))
     )
     while ((yield* read)._tag !== "Readable") yield* Effect.sleep(RETRY_MILLIS)
@@ -54,7 +54,7 @@ export const caughtUp = (node: Node["Type"]): Effect.Effect<void> =>
  * the node can serve all requests. It is logged after a successful linearizable read, which proves
  * that a majority follows a leader and that this node is up to date.
  */
-export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
+export const serving = (node: Node["Service"], url: string): Effect.Effect<void> =>
   Effect.gen(function*() {
     yield* Effect.logInfo(`ready for Redis clients at ${url}`)
     yield* caughtUp(node)
@@ -65,14 +65,14 @@ export const serving = (node: Node["Type"], url: string): Effect.Effect<void> =>
  * Takes SIGHUP as a request to reload, for the rest of the process: without a listener, the signal
  * would end a node that starts or stops.
  */
-export const hangUps: Effect.Effect<ReloadRequests["Type"]> = Effect.map(
+export const hangUps: Effect.Effect<ReloadRequests["Service"]> = Effect.map(
   Queue.dropping<void>(1),
   (signals) => {
     process.on("SIGHUP", () => void signals.unsafeOffer())
     const log = Effect.logInfo(
       "received SIGHUP: reloading the users file and TLS certificates, if any"
     )
-    return { next: Effect.zipRight(signals.take, log) }
+    return { next: Effect.andThen(signals.take, log) }
   }
 )
 

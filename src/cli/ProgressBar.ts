@@ -1,6 +1,5 @@
 /** A progress bar that is redrawn in place. It is shown only on a terminal. */
-import type { Scope } from "effect"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, type Scope } from "effect"
 
 /** The parts of an output stream that are used here; `process.stderr` has them. */
 export interface Terminal {
@@ -64,6 +63,6 @@ export const follow = (
     const columns = (): number => (terminal.columns || DEFAULT_COLUMNS) - 1
     const draw = Effect.map(position, (at) => show(bar(at, columns())))
     yield* Effect.addFinalizer(() => erase)
-    const drawing = Effect.forever(Effect.zipRight(draw, Effect.sleep(REDRAW)))
+    const drawing = Effect.forever(Effect.andThen(draw, Effect.sleep(REDRAW)))
     yield* Effect.forkScoped(Effect.interruptible(drawing))
   })

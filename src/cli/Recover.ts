@@ -4,7 +4,7 @@
  * Without `--force` it changes nothing, and only reports which members still answer and what may be
  * lost.
  */
-import { Data, Effect, Either } from "effect"
+import { Data, Effect, Result } from "effect"
 import * as Path from "node:path"
 import { isVerdict } from "../kv/scripts/Trial.js"
 import * as FolderLock from "../live/FolderLock.js"
@@ -119,9 +119,9 @@ const memberOf = (
   listen: string | undefined
 ) => {
   const address = listen ?? configuration.addresses[id] ?? ""
-  return Either.match(Members.parseMember(`${id}=${address}`), {
-    onLeft: (why) => new Flags.UsageError({ message: `--listen: ${why}` }),
-    onRight: (member) => Effect.succeed(Members.toNew(member))
+  return Result.match(Members.parseMember(`${id}=${address}`), {
+    onFailure: (why) => new Flags.UsageError({ message: `--listen: ${why}` }),
+    onSuccess: (member) => Effect.succeed(Members.toNew(member))
   })
 }
 

@@ -6,7 +6,7 @@
  * `--password-file` (or `RAFTCACHE_PASSWORD`) contains the password with which this process logs in
  * to another node.
  */
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import * as InputFile from "../live/InputFile.js"
 import type { Credentials } from "../live/RedisClient.js"
@@ -161,7 +161,7 @@ export const ofCluster = (
     if (clusterSecretFile === undefined) return clusterSecret
     const flag = "--cluster-secret-file"
     const text = yield* read(flag, clusterSecretFile)
-    const lines = yield* Either.mapLeft(
+    const lines = yield* Result.mapError(
       ClusterSecret.parse(text),
       (why) => usage(`${flag}: ${why}`)
     )

@@ -2,7 +2,7 @@
  * `raftcache wal`: shows, checks or replays the log in a node's data folder without changing
  * anything, whether or not the node is running.
  */
-import { Data, Effect, Either } from "effect"
+import { Data, Effect, Result } from "effect"
 import * as Path from "node:path"
 import * as FolderLock from "../live/FolderLock.js"
 import * as FolderReader from "../live/FolderReader.js"
@@ -69,8 +69,8 @@ export const run = (
     const text = json ? WalText.json(action, report) : describe(report)
     // An error ends the process, which would cut off what a slow pipe has not taken yet.
     yield* WalReplay.write(text)
-    if (Either.isLeft(survey.outcome)) {
-      const { message, reason } = survey.outcome.left
+    if (Result.isFailure(survey.outcome)) {
+      const { message, reason } = survey.outcome.failure
       return yield* new WalError({
         message: isRunning && reason === "Corrupt" ? WHILE_RUNNING : message
       })

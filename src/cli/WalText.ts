@@ -2,7 +2,7 @@
  * The output of `raftcache wal`: a line for each record and each entry, or one JSON document for
  * programs.
  */
-import { Either } from "effect"
+import { Result } from "effect"
 import * as CommandText from "../kv/CommandText.js"
 import type * as LogSurvey from "../node/log/LogSurvey.js"
 import * as SnapshotFiles from "../node/log/SnapshotFiles.js"
@@ -178,8 +178,8 @@ const head = (
 
 /** Describes the members, which are known only if the log is undamaged. */
 const ofMembers = (outcome: LogSurvey.Survey["outcome"]): string => {
-  if (Either.isLeft(outcome)) return ""
-  const members = Configurations.describe(outcome.right.configuration)
+  if (Result.isFailure(outcome)) return ""
+  const members = Configurations.describe(outcome.success.configuration)
   return members === "" ? " (no members are known yet)" : ` of ${members}`
 }
 
@@ -220,10 +220,10 @@ const describeHardState = ({ term, vote }: HardState): string =>
 
 const verdict = ({ isRunning, survey }: Report): ReadonlyArray<string> => {
   const position = stop(survey)
-  if (Either.isLeft(survey.outcome)) {
+  if (Result.isFailure(survey.outcome)) {
     return [`not sound${position === undefined ? "" : `: ${position.file}, byte ${position.byte}`}`]
   }
-  const { baseIndex, hardState, lastEntry, snapshot, torn } = survey.outcome.right
+  const { baseIndex, hardState, lastEntry, snapshot, torn } = survey.outcome.success
   const { bytes, records } = totals(survey)
   const last = lastEntry.index === 0
     ? "no entries"
@@ -264,9 +264,9 @@ export const json = (action: "inspect" | "verify", report: Report): string => {
     records: listing.records,
     linesLeftOut: Math.max(0, listing.lines() - listing.limitLines)
   }
-  const verdict = Either.match(outcome, {
-    onLeft: ({ message, reason }) => ({ sound: false, reason, message, at: stop(survey) }),
-    onRight: (sound) => ({ sound: true, ...sound })
+  const verdict = Result.match(outcome, {
+    onFailure: ({ message, reason }) => ({ sound: false, reason, message, at: stop(survey) }),
+    onSuccess: (sound) => ({ sound: true, ...sound })
   })
   return `${JSON.stringify({ location, isRunning, folder, segments, ...listed, ...verdict })}\n`
 }

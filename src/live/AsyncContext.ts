@@ -5,8 +5,7 @@
  *
  * So the node runs in nobody's context, and each wait for the node returns to that of its caller.
  */
-import type { Scheduler } from "effect"
-import { Effect, FiberRef, Layer } from "effect"
+import { Effect, FiberRef, Layer, type Scheduler } from "effect"
 import { AsyncResource } from "node:async_hooks"
 
 export { AsyncLocalStorage } from "node:async_hooks"
@@ -60,6 +59,6 @@ export const detachLayer = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A,
   Layer.locallyEffect(self, (build) =>
     // A fiber changes its context only when it is woken.
     keep(Effect.ensuring(
-      resumeIn(nobody, Effect.zipRight(Effect.yieldNow(), build)),
-      Effect.yieldNow()
+      resumeIn(nobody, Effect.andThen(Effect.yieldNow, build)),
+      Effect.yieldNow
     )))

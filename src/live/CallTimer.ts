@@ -6,8 +6,7 @@
  * it. And a timer that fires late shows that the process was frozen, so the reply may be waiting in
  * the socket. In both cases the call gets that time back, once, and at most as much as its timeout.
  */
-import type { Fiber } from "effect"
-import { Clock, Context, Duration, Effect, FiberId, Runtime } from "effect"
+import { Clock, Context, Duration, Effect, type Fiber, Runtime } from "effect"
 import * as Simulation from "../api/Simulation.js"
 import { monotonicMillis } from "../service/MonotonicTime.js"
 import * as SystemTime from "./SystemTime.js"
@@ -73,13 +72,13 @@ export const of = (clock: Clock.Clock, onClock: Timer): Timer =>
     : onOwnClock(clock, onClock)
 
 /** The timer for the clock of a fiber. */
-export const ofFiber = (caller: Fiber.RuntimeFiber<unknown, unknown>): Timer => {
+export const ofFiber = (caller: Fiber.Fiber<unknown, unknown>): Timer => {
   const clock = Context.get(caller.currentDefaultServices, Clock.Clock)
   return of(clock, (millis, work) => {
     const runtime = Runtime.make({ ...Runtime.defaultRuntime, fiberRefs: caller.getFiberRefs() })
     // The clock of a test does not wait for 0 ms at all.
-    const waited = Effect.zipRight(clock.sleep(Duration.millis(millis)), Effect.yieldNow())
-    const fiber = Runtime.runFork(runtime)(Effect.map(waited, work))
-    return () => fiber.unsafeInterruptAsFork(FiberId.none)
+    const waited = Effect.andThen(clock.sleep(Duration.millis(millis)), Effect.yieldNow)
+    const fiber = Effect.runForkWith(runtime)(Effect.map(waited, work))
+    return () => fiber.interruptUnsafe()
   })
 }

@@ -45,8 +45,8 @@ export const readBack = (
 export const readPartBack =
   (
     folder: string,
-    otherwise: Disk["Type"]["readPart"]
-  ): Disk["Type"]["readPart"] =>
+    otherwise: Disk["Service"]["readPart"]
+  ): Disk["Service"]["readPart"] =>
   (name, offset, target) =>
     directly(folder, name, otherwise(name, offset, target), (file) => fill(file, offset, target))
 

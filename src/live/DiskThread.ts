@@ -4,8 +4,7 @@
  * application, a burst of password hashes or compressions in that queue would delay every write of
  * the cluster, until requests time out.
  */
-import type { Scope } from "effect"
-import { Effect } from "effect"
+import { Effect, type Scope } from "effect"
 import * as FileSystem from "node:fs"
 import { Worker } from "node:worker_threads"
 import * as Runtime from "./Runtime.js"
@@ -61,7 +60,7 @@ export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() 
   if (Runtime.other === "Deno") return Effect.succeed(pool)
   return Effect.acquireRelease(start, (thread) => Effect.promise(() => thread.terminate())).pipe(
     Effect.map(callsOf),
-    Effect.catchAll(({ message }) =>
+    Effect.catch(({ message }) =>
       Effect.as(
         Effect.logWarning(
           `cannot start a thread for the write-ahead log (${message}). Its fsyncs wait in the ` +
@@ -74,7 +73,7 @@ export const make: Effect.Effect<Calls, never, Scope.Scope> = Effect.suspend(() 
   )
 })
 
-const start = Effect.async<Worker, Error>((resume) => {
+const start = Effect.callback<Worker, Error>((resume) => {
   const failed = (error: unknown): void => resume(Effect.fail(error as Error))
   try {
     // Pass on no flags and no `NODE_OPTIONS`, which would load the application's tools again.

@@ -1,5 +1,5 @@
 /** The addresses of a node's Redis port (service/Endpoints.ts), as texts and for a single node. */
-import { Either, Layer } from "effect"
+import { Layer, Result } from "effect"
 import type { Endpoint } from "../service/Endpoints.js"
 import { alone, Endpoints } from "../service/Endpoints.js"
 import * as Members from "../service/Members.js"
@@ -14,7 +14,7 @@ const HOST = /^[A-Za-z0-9._:-]{1,253}$/
 
 /** Parses the address that a peer has sent. Undefined if it is not valid. */
 export const parse = (text: string): Endpoint | undefined => {
-  const address = Either.getOrUndefined(Members.parseAddress(text))
+  const address = Result.getOrUndefined(Members.parseAddress(text))
   return address !== undefined && HOST.test(address.host) ? address : undefined
 }
 

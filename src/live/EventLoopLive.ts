@@ -4,7 +4,7 @@ import type { EventLoop } from "../service/EventLoop.js"
 import { scheduler } from "./ImmediateScheduler.js"
 import { after, afterIo, monotonicMillis, nowMillis, soon } from "./SystemTime.js"
 
-export const service: EventLoop["Type"] = {
+export const service: EventLoop["Service"] = {
   nowMillis,
   monotonicMillis,
   soon,

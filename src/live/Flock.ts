@@ -4,8 +4,7 @@
  * file description, which the command inherits from this process. So the lock stays when the
  * command has ended, and the system releases it when this process dies.
  */
-import type { Scope } from "effect"
-import { Effect } from "effect"
+import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import * as FileSystem from "node:fs"
 import * as SystemError from "./SystemError.js"
@@ -24,24 +23,24 @@ const unavailable = (cause: unknown): Outcome => ({ _tag: "Unavailable", why: St
 export const acquire = (folder: string): Effect.Effect<Outcome, never, Scope.Scope> =>
   Effect.gen(function*() {
     const opened = yield* Effect.acquireRelease(
-      Effect.either(Effect.try(() => FileSystem.openSync(folder, "r"))),
+      Effect.result(Effect.try(() => FileSystem.openSync(folder, "r"))),
       (opened) =>
         Effect.sync(() => {
-          if (opened._tag === "Right") FileSystem.closeSync(opened.right)
+          if (opened._tag === "Success") FileSystem.closeSync(opened.success)
         })
     )
-    return opened._tag === "Right"
+    return opened._tag === "Success"
       // `spawn` throws some of its failures, such as a lack of memory.
-      ? yield* Effect.catchAllDefect(
-        lock(opened.right),
+      ? yield* Effect.catchDefect(
+        lock(opened.success),
         (cause) => Effect.succeed(unavailable(cause))
       )
-      : unavailable(opened.left.cause)
+      : unavailable(opened.failure.cause)
   })
 
 /** Runs the command `flock`, which inherits the folder's handle as file descriptor 3. */
 const lock = (handle: number): Effect.Effect<Outcome> =>
-  Effect.async((resume) => {
+  Effect.callback((resume) => {
     const command = spawn("flock", ["-xn", "3"], { stdio: ["ignore", "ignore", "pipe", handle] })
     let errorOutput = ""
     command.stderr?.on("data", (text: Buffer) => (errorOutput += text.toString()))

@@ -19,8 +19,7 @@
  * The lock works between processes of one machine, also in containers that share the folder. It
  * does not work between two machines that share the folder over a network.
  */
-import type { Scope } from "effect"
-import { Effect, Either } from "effect"
+import { Effect, Result, type Scope } from "effect"
 import { createHash, randomBytes } from "node:crypto"
 import * as FileSystem from "node:fs/promises"
 import * as Net from "node:net"
@@ -91,19 +90,19 @@ const acquireSocket = (folder: string): Effect.Effect<void, DiskError, Scope.Sco
   Effect.gen(function*() {
     const location = yield* chooseLocation(folder)
     const own = `${location.prefix}${randomBytes(4).toString("hex")}`
-    const opened = yield* Effect.either(
+    const opened = yield* Effect.result(
       Effect.acquireRelease(openSocket(folder, location, own), ({ closeSocket }) => closeSocket)
     )
-    if (Either.isLeft(opened) && !areSocketsUnsupported(location, opened.left)) {
-      return yield* opened.left
+    if (Result.isFailure(opened) && !areSocketsUnsupported(location, opened.failure)) {
+      return yield* opened.failure
     }
     // Use flock(2) as well if the socket is in the temporary folder: containers that share the data
     // folder may each have a temporary folder of their own.
-    if (Either.isLeft(opened) || location.isOutsideFolder) {
+    if (Result.isFailure(opened) || location.isOutsideFolder) {
       const outcome = yield* Flock.acquire(folder)
       if (outcome._tag === "Taken") return yield* locked(folder, "another process has locked it")
-      if (outcome._tag === "Unavailable" && Either.isLeft(opened)) {
-        return yield* unlockable(folder, location, opened.left, outcome.why)
+      if (outcome._tag === "Unavailable" && Result.isFailure(opened)) {
+        return yield* unlockable(folder, location, opened.failure, outcome.why)
       }
     }
     for (const other of yield* attempt(folder, () => otherSockets(location, own))) {
@@ -143,7 +142,7 @@ const unlockable = (
 /** Like `acquire`, but returns false if the folder is read-only or too full to take a lock. */
 export const acquireIfWritable = (folder: string): Effect.Effect<boolean, DiskError, Scope.Scope> =>
   attempt(folder, () => FileSystem.access(folder, FileSystem.constants.W_OK)).pipe(
-    Effect.zipRight(Effect.as(acquire(folder), true)),
+    Effect.andThen(Effect.as(acquire(folder), true)),
     Effect.catchIf(
       ({ reason }) => reason === "ReadOnly" || reason === "NoSpace" || reason === "NoInodes",
       () => Effect.succeed(false)
@@ -229,7 +228,7 @@ const openSocket = (folder: string, location: SocketLocation, name: string) =>
     const hidden = Path.join(location.folder, `.${name}`)
     const close = stopListening(yield* listen(folder, hidden))
     yield* attempt(folder, () => FileSystem.rename(hidden, path)).pipe(Effect.onError(() => close))
-    const closeSocket = Effect.zipRight(close, Effect.ignore(removeSocket(folder, path)))
+    const closeSocket = Effect.andThen(close, Effect.ignore(removeSocket(folder, path)))
     const isSeen = (yield* attempt(folder, () => otherSockets(location, ""))).includes(path)
     if (!isSeen || (yield* connect(path)) !== undefined) {
       yield* closeSocket
@@ -247,7 +246,7 @@ const removeSocket = (folder: string, path: string): Effect.Effect<void, DiskErr
   )
 
 const listen = (folder: string, path: string): Effect.Effect<Net.Server, DiskError> =>
-  Effect.async((resume) => {
+  Effect.callback((resume) => {
     const server = Net.createServer((socket) => socket.destroy())
     server.on("error", (cause) => resume(Effect.fail(SystemError.toDisk("open", folder, cause))))
     // Without `exclusive`, a worker of `node:cluster` lets the primary process listen for it, and
@@ -257,7 +256,7 @@ const listen = (folder: string, path: string): Effect.Effect<Net.Server, DiskErr
   })
 
 const stopListening = (server: Net.Server): Effect.Effect<void> =>
-  Effect.async((resume) => void server.close(() => resume(Effect.void)))
+  Effect.callback((resume) => void server.close(() => resume(Effect.void)))
 
 const isDead = (code: string | undefined): boolean => code === "ECONNREFUSED" || code === "ENOENT"
 
@@ -269,7 +268,7 @@ const isAlive = (path: string): Effect.Effect<boolean> =>
  * Connects to the socket. Returns undefined if it accepts the connection, otherwise the error code.
  */
 const connect = (path: string): Effect.Effect<string | undefined> =>
-  Effect.async((resume) => {
+  Effect.callback((resume) => {
     const socket = Net.connect(path)
     socket.once("connect", () => {
       socket.destroy()

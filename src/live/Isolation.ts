@@ -5,19 +5,7 @@
  *
  * The simulator does not use this module: it replaces the same services on purpose.
  */
-import {
-  Clock,
-  Context,
-  DefaultServices,
-  Effect,
-  FiberRef,
-  FiberRefs,
-  HashSet,
-  Layer,
-  Logger,
-  Random,
-  Scheduler
-} from "effect"
+import { Clock, Context, DefaultServices, Effect, FiberRef, FiberRefs, HashSet, Layer, Logger, Random, Scheduler } from "effect"
 import { randomUUID } from "node:crypto"
 import * as AsyncContext from "./AsyncContext.js"
 import * as SystemTime from "./SystemTime.js"
@@ -61,7 +49,7 @@ const clockFor = (given: Clock.Clock, holding?: SystemTime.Holding): Clock.Clock
   SystemTime.clockOf(
     given === defaultClock
       ? SystemTime.nowMillis
-      : () => given.unsafeCurrentTimeMillis(),
+      : () => given.currentTimeMillisUnsafe(),
     holding
   )
 

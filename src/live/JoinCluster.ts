@@ -4,7 +4,7 @@
  * be added. Both requests can be repeated after a crash, and are not needed once the node's log has
  * a configuration.
  */
-import { Effect, Either, Schedule } from "effect"
+import { Effect, Result, Schedule } from "effect"
 import * as JoinCommand from "../node/JoinCommand.js"
 import type { Member } from "../service/Members.js"
 import * as Members from "../service/Members.js"
@@ -103,11 +103,11 @@ const askEach = (
   Effect.gen(function*() {
     const errors: Array<RedisClientError> = []
     for (const address of [at, ...others]) {
-      const reply = yield* Effect.either(RedisClient.ask(address, argv))
-      if (Either.isRight(reply) || !isUnanswered(reply.left) && !isTemporary(reply.left)) {
+      const reply = yield* Effect.result(RedisClient.ask(address, argv))
+      if (Result.isSuccess(reply) || !isUnanswered(reply.failure) && !isTemporary(reply.failure)) {
         return yield* reply
       }
-      errors.push(reply.left)
+      errors.push(reply.failure)
     }
     const message = errors.map((error) => error.message).join("; ")
     return yield* errors.find(isTemporary) ?? new RedisClientError({ reason: "NoAnswer", message })

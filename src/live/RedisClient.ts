@@ -1,6 +1,5 @@
 /** The program's own Redis client: for `--join`, `connect`, and the commands of an operator. */
-import type { Scope } from "effect"
-import { Data, Deferred, Effect, FiberId, Struct } from "effect"
+import { Data, Deferred, Effect, FiberId, type Scope, Struct } from "effect"
 import * as Members from "../service/Members.js"
 import * as ErrorReason from "../wire/ErrorReason.js"
 import * as RespValue from "../wire/RespValue.js"
@@ -229,7 +228,7 @@ const sender = (
   socket: Transport.Socket,
   { hasServed = false, onBytes, stringLimitBytes, takePush }: Options
 ): Omit<Connection, "ask"> => {
-  const failed = Deferred.unsafeMake<never, RedisClientError>(FiberId.none)
+  const failed = Deferred.makeUnsafe<never, RedisClientError>(FiberId.none)
   const replies: Array<RespValue.Value> = []
   let failure: RedisClientError | undefined
   let hasReplied = false
@@ -238,7 +237,7 @@ const sender = (
     failure ??= error
     socket.destroy()
     notify()
-    Deferred.unsafeDone(failed, Effect.fail(failure))
+    Deferred.doneUnsafe(failed, Effect.fail(failure))
     return failure
   }
   const lost = (why: string) =>
@@ -265,7 +264,7 @@ const sender = (
     }
   })
   const send: Connection["send"] = (commands, limitMillis = REPLY_LIMIT_MILLIS, roomBytes) =>
-    Effect.async<ReadonlyArray<RespValue.Value>, RedisClientError>((resume) => {
+    Effect.callback<ReadonlyArray<RespValue.Value>, RedisClientError>((resume) => {
       notify = () => {
         const isComplete = replies.length >= commands.length
         if (!isComplete && failure === undefined) return

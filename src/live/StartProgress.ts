@@ -1,6 +1,5 @@
 /** Logs the progress of a node that needs long to catch up after its start. */
-import type { Scope } from "effect"
-import { Effect, Layer } from "effect"
+import { Effect, Layer, type Scope } from "effect"
 import * as Checkups from "../node/checks/Checkups.js"
 import { Node } from "../node/Node.js"
 import { monotonicNow } from "../service/MonotonicTime.js"
@@ -9,13 +8,13 @@ import { monotonicNow } from "../service/MonotonicTime.js"
 export const INTERVAL_MILLIS = 10_000
 
 /** The last entry that the node knows of. It may not have received that entry yet. */
-export const lastKnown = ({ leaderCommit, state }: Node["Type"]): number => {
+export const lastKnown = ({ leaderCommit, state }: Node["Service"]): number => {
   const { log, snapshots: { incoming } } = state()
   return Math.max(log.last, leaderCommit(), incoming?.snapshot.id.index ?? 0)
 }
 
 /** Undefined if there is nothing to do. LeaderWatch.ts reports a missing leader. */
-const describe = (node: Node["Type"] | undefined): string | undefined => {
+const describe = (node: Node["Service"] | undefined): string | undefined => {
   if (node === undefined) return "is still starting, and has not loaded its data yet"
   const [{ appliedIndex, leader }, last] = [node.status(), lastKnown(node)]
   if (leader === undefined || appliedIndex >= last) return undefined
@@ -25,7 +24,7 @@ const describe = (node: Node["Type"] | undefined): string | undefined => {
     (percent === undefined ? "" : `, and has received ${percent}% of the leader's snapshot`)
 }
 
-const report = (started: () => Node["Type"] | undefined): Effect.Effect<void> =>
+const report = (started: () => Node["Service"] | undefined): Effect.Effect<void> =>
   Effect.gen(function*() {
     const startMillis = yield* monotonicNow
     // Under steady writes, a node is always a little behind. So it has caught up when it has
@@ -59,7 +58,7 @@ type Attach = Layer.Layer<never, never, Node>
 
 /** Run it before the data folder is opened. Returns the layer that passes it the started node. */
 export const begin: Effect.Effect<Attach, never, Scope.Scope> = Effect.gen(function*() {
-  let started: Node["Type"] | undefined
+  let started: Node["Service"] | undefined
   yield* Effect.forkScoped(report(() => started))
   return Layer.effectDiscard(Effect.map(Node, (node) => started = node))
 })

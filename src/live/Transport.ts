@@ -79,7 +79,7 @@ export const isServed = (address: Address): Effect.Effect<boolean> =>
   Effect.acquireUseRelease(
     Effect.sync(() => new Net.Socket().setTimeout(PROBE_MILLIS)),
     (socket) =>
-      Effect.async<boolean>((resume) => {
+      Effect.callback<boolean>((resume) => {
         const fail = (): void => resume(Effect.succeed(false))
         socket.on("connect", () => resume(Effect.succeed(true))).on("error", fail)
         // After a pause of this process, the timer fires before an open connection is reported.
@@ -119,7 +119,7 @@ export const listen = (
   accepted: (socket: Socket) => void,
   notAccepted: (error: Error) => void
 ): Effect.Effect<Listener, Error> =>
-  Effect.async((resume) => {
+  Effect.callback((resume) => {
     const failed = (error: Error): void => resume(Effect.fail(error))
     let acceptor: TlsAcceptor.Acceptor
     try {

@@ -13,7 +13,7 @@ import type { Request } from "./Input.js"
 import type { Backup, BackupOutcome } from "./Node.js"
 
 export interface Parts {
-  readonly storage: Storage["Type"]
+  readonly storage: Storage["Service"]
   readonly submit: (request: Request) => void
   readonly applied: () => Index
   readonly latestSnapshot: () => Snapshot

@@ -1,6 +1,5 @@
 /** Makes the first state of the core, and of the state machine, from what the storage holds. */
-import type { Scope } from "effect"
-import { Effect, Random } from "effect"
+import { Effect, Random, type Scope } from "effect"
 import * as Configurations from "../raft/Configuration.js"
 import * as Raft from "../raft/Raft.js"
 import type { Snapshot } from "../raft/snapshots/Snapshot.js"
@@ -61,7 +60,7 @@ export const higherLevel = (
 
 /** For a write that the node can do without. */
 export const orWarn = (write: Effect.Effect<void, StorageError>): Effect.Effect<void> =>
-  Effect.catchAll(write, ({ message }) => Effect.logWarning(message))
+  Effect.catch(write, ({ message }) => Effect.logWarning(message))
 
 /**
  * Saves the node's promise to grant no vote for `millis` after each message from a leader
@@ -73,7 +72,7 @@ export const orWarn = (write: Effect.Effect<void, StorageError>): Effect.Effect<
  */
 const promiseVote = (
   millis: number,
-  { votePromise: { millis: earlier, save } }: Storage["Type"]
+  { votePromise: { millis: earlier, save } }: Storage["Service"]
 ): Effect.Effect<number, StorageError, Scope.Scope> =>
   Effect.gen(function*() {
     const boundMillis = earlier()
@@ -109,7 +108,7 @@ export const boot = (
 ): Effect.Effect<State, StorageError, Scope.Scope> =>
   Effect.gen(function*() {
     const { featureLevel, machine, storage } = parts
-    const seed = yield* Random.nextIntBetween(0, SEEDS)
+    const seed = yield* Random.nextIntBetween(0, SEEDS, { halfOpen: true })
     const promisedMillis = yield* promiseVote(options.electionTimeoutMillis, storage)
     const booted = bootState(options, storage.recovered, promisedMillis, seed)
     const tooNew = higherLevel(booted, featureLevel)

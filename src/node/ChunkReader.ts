@@ -18,13 +18,13 @@ export type ChunkResult =
   | { readonly _tag: "ChunkRead"; readonly to: NodeId; readonly message: SnapshotChunk }
 
 export class ChunkReader {
-  readonly #storage: Storage["Type"]
+  readonly #storage: Storage["Service"]
   readonly #offer: (result: ChunkResult) => void
   readonly #unsent = new Set<SendChunk>()
   /** Releases the file of each snapshot that is being sent (raft/snapshots/Retention.ts). */
   readonly #held = new Map<Snapshot, (() => void) | undefined>()
 
-  constructor(storage: Storage["Type"], offer: (result: ChunkResult) => void) {
+  constructor(storage: Storage["Service"], offer: (result: ChunkResult) => void) {
     this.#storage = storage
     this.#offer = offer
   }

@@ -3,8 +3,7 @@
  * takes all inputs that have arrived. Each turn is a task of Effect's scheduler, which also runs
  * the fibers. A task is used because it is faster than waking a fiber.
  */
-import type { Scheduler } from "effect"
-import { Effect, FiberRef } from "effect"
+import { Effect, FiberRef, type Scheduler } from "effect"
 import type { Input } from "./Input.js"
 
 /** Scheduler priority of the task that processes inputs: Effect's default, as for fibers. */
@@ -41,7 +40,7 @@ export class Inbox {
 
   /** Calls `turn` with each batch of inputs, until a call ends the node or throws. */
   run<E>(turn: Turn<E>): Effect.Effect<never, E> {
-    return Effect.async((resume) => {
+    return Effect.callback((resume) => {
       const end = (ending: Effect.Effect<never, E>): void => {
         this.#take = undefined
         resume(ending)

@@ -37,7 +37,7 @@ const ADVICE = "Check the disk. A node does not start from a damaged log, so if 
   `stays, start a new node in place of this one: ${JoinCommand.replace("ID")}`
 
 export const make = (
-  { readEntries }: Pick<Storage["Type"], "readEntries">,
+  { readEntries }: Pick<Storage["Service"], "readEntries">,
   offer: (input: Input) => void
 ): Effect.Effect<LogReader> =>
   Effect.map(Mailbox.make<Job>(), (jobs) => ({
@@ -59,7 +59,7 @@ export const make = (
           Effect.orDie(jobs.take),
           ({ done, from, wantedBytes }) =>
             readEntries(from, wantedBytes).pipe(
-              Effect.catchAll((error) => isNeeded(from) ? fatal(error, from) : warn(error)),
+              Effect.catch((error) => isNeeded(from) ? fatal(error, from) : warn(error)),
               Effect.map(done)
             )
         )

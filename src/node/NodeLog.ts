@@ -9,8 +9,8 @@ import * as JoinCommand from "./JoinCommand.js"
 
 type Line = readonly [LogLevel.LogLevel, string]
 
-const info = (text: string): Line => [LogLevel.Info, text]
-const debug = (text: string): Line => [LogLevel.Debug, text]
+const info = (text: string): Line => ["Info", text]
+const debug = (text: string): Line => ["Debug", text]
 
 export class NodeLog {
   /** Whether this node was the leader at the last event. */
@@ -81,22 +81,22 @@ export class NodeLog {
         ]
       case "MayHaveLostEntries":
         return [[
-          LogLevel.Warning,
+          "Warn",
           "a majority of the members lost power. The cluster continues with the most complete " +
           "log that is left, but writes of the last second before the power cut may be lost"
         ]]
       case "FollowerWentBack":
         return [[
-          LogLevel.Error,
+          "Error",
           `${event.peer} has acknowledged the entries up to ${event.acknowledged}, but no longer ` +
           "has all of them: its data folder went back in time, and is refused from now on. " +
           JoinCommand.replaceUnlessCopied(event.peer)
         ]]
       case "LongTrial":
-        return [[LogLevel.Warning, `requests wait, because ${event.description}`]]
+        return [["Warn", `requests wait, because ${event.description}`]]
       case "UndecodableMessage":
         return [[
-          LogLevel.Error,
+          "Error",
           `cannot decode messages from ${event.from}. Run the same raftcache version on every node`
         ]]
     }

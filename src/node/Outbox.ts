@@ -8,10 +8,10 @@ import type { Network } from "../service/Network.js"
 import * as PeerMessage from "../wire/PeerMessage.js"
 
 export class Outbox {
-  readonly #network: Network["Type"]
+  readonly #network: Network["Service"]
   #messages = new Map<NodeId, Array<PeerMessage.PeerMessage>>()
 
-  constructor(network: Network["Type"]) {
+  constructor(network: Network["Service"]) {
     this.#network = network
   }
 

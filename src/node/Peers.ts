@@ -13,7 +13,7 @@ import type { State } from "../raft/State.js"
 import type { Addresses, Network } from "../service/Network.js"
 
 export class Peers {
-  readonly #network: Pick<Network["Type"], "disconnect" | "setPeers">
+  readonly #network: Pick<Network["Service"], "disconnect" | "setPeers">
   readonly #membersCommitted: (index: Index, members: ReadonlyArray<NodeId>) => void
   #configuration: Configuration | undefined
   #parting: State["parting"] | undefined
@@ -23,7 +23,7 @@ export class Peers {
 
   /** `membersCommitted` is called with each committed configuration (log/KnownPeers.ts). */
   constructor(
-    network: Pick<Network["Type"], "disconnect" | "setPeers">,
+    network: Pick<Network["Service"], "disconnect" | "setPeers">,
     membersCommitted: (index: Index, members: ReadonlyArray<NodeId>) => void
   ) {
     this.#network = network

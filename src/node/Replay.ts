@@ -1,5 +1,5 @@
 /** Applies a log without a cluster. All its entries count as committed. */
-import { Effect } from "effect"
+import { Clock, Effect } from "effect"
 import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
 import type { Trials } from "../service/StateMachine.js"
@@ -8,7 +8,7 @@ import type { Applier } from "./Applier.js"
 import * as Ticker from "./Ticker.js"
 import { Verdicts } from "./Verdicts.js"
 
-export interface Parts extends Pick<Storage["Type"], "readEntries"> {
+export interface Parts extends Pick<Storage["Service"], "readEntries"> {
   readonly applier: Applier
   readonly trials: Trials | undefined
   /** The last entry of the log. */
@@ -29,7 +29,7 @@ export const make = (
   const entryAt = (index: Index): Entry | undefined => ahead[index - (ahead[0]?.index ?? index)]
   return (entries) =>
     Effect.gen(function*() {
-      const elapsedMicros = Ticker.stopwatch(yield* Effect.clock)
+      const elapsedMicros = Ticker.stopwatch(yield* Clock.Clock)
       for (const _ of applier.apply(entries)) {
         const trial = verdicts.open
         if (trial === undefined) continue

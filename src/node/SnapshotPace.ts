@@ -14,7 +14,7 @@ const FREE_FRACTION = 1 / 16
 const EARNED_FRACTION = 1 / 16
 
 export class SnapshotPace {
-  readonly #memory: StateMachine["Type"]["memory"]
+  readonly #memory: StateMachine["Service"]["memory"]
   readonly #leastBytes: number
   readonly #wake: () => void
   /** The size of the state when the snapshot began. */
@@ -25,7 +25,7 @@ export class SnapshotPace {
 
   /** `wake` is called when a snapshot that was found to be behind has caught up. */
   constructor(
-    { memory }: Pick<StateMachine["Type"], "memory">,
+    { memory }: Pick<StateMachine["Service"], "memory">,
     { tailBytes }: Config["limits"],
     wake: () => void
   ) {

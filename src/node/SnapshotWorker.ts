@@ -4,7 +4,7 @@
  * cannot be written, because the log still has the data: the failure is logged, and the Raft core
  * tries again later. The node does stop if it cannot restore its state from a snapshot.
  */
-import { Clock, Effect, Mailbox } from "effect"
+import { Clock, Effect, Latch, Mailbox } from "effect"
 import type { RestoreSnapshot, SendChunk, StoreChunk, TakeSnapshot } from "../raft/Action.js"
 import type {
   Applied,
@@ -57,7 +57,7 @@ export interface SnapshotWorker {
 }
 
 export const make = (
-  storage: Storage["Type"],
+  storage: Storage["Service"],
   applier: Applier,
   pace: SnapshotPace,
   offer: (result: WorkerResult) => void
@@ -65,10 +65,10 @@ export const make = (
   Effect.gen(function*() {
     const takeJobs = yield* Mailbox.make<TakeJob>()
     const jobs = yield* Mailbox.make<Job>()
-    const notTaking = yield* Effect.makeLatch(true)
+    const notTaking = yield* Latch.make(true)
     const taken = (result: WorkerResult): void => {
       pace.advance(Infinity)
-      notTaking.unsafeOpen()
+      notTaking.openUnsafe()
       offer(result)
     }
     const chunks = new ChunkReader(storage, offer)
@@ -88,7 +88,7 @@ export const make = (
     return {
       take: (action) => {
         pace.begin()
-        notTaking.unsafeClose()
+        notTaking.closeUnsafe()
         const parts = applier.snapshot(action.id.index, (bytes) => pace.advance(bytes))
         takeJobs.unsafeOffer({ ...action, parts })
       },
@@ -111,15 +111,15 @@ export const make = (
   })
 
 const take = (
-  { snapshots }: Storage["Type"],
+  { snapshots }: Storage["Service"],
   { configuration, id, parts }: TakeJob,
   recordTime: Effect.Effect<void>,
   offer: (result: WorkerResult) => void
 ): Effect.Effect<void> =>
   snapshots.save(id, configuration, parts).pipe(
-    Effect.zipLeft(recordTime),
+    Effect.tap(recordTime),
     Effect.map((snapshot) => offer({ _tag: "SnapshotTaken", snapshot })),
-    Effect.catchAll(({ message }) =>
+    Effect.catch(({ message }) =>
       Effect.map(
         Effect.logError(`${message} The node will try again.`),
         () => offer({ _tag: "SnapshotNotTaken", id })
@@ -129,7 +129,7 @@ const take = (
   )
 
 const restore = (
-  { snapshots }: Storage["Type"],
+  { snapshots }: Storage["Service"],
   applier: Applier,
   { snapshot }: RestoreSnapshot,
   offer: (result: WorkerResult) => void
@@ -146,7 +146,7 @@ const restore = (
  * are dropped, because the core requests the snapshot from the start when it tries again.
  */
 const makeStore = (
-  { snapshots }: Storage["Type"],
+  { snapshots }: Storage["Service"],
   recordTime: Effect.Effect<void>,
   offer: (result: WorkerResult) => void
 ): (chunk: StoreChunk) => Effect.Effect<void> => {
@@ -163,7 +163,7 @@ const makeStore = (
       yield* recordTime
       offer({ _tag: "SnapshotReceived", snapshot })
     }).pipe(
-      Effect.catchAll(({ message }) => {
+      Effect.catch(({ message }) => {
         abandoned = snapshot
         return Effect.map(
           Effect.logWarning(`could not store the leader's snapshot: ${message}`),

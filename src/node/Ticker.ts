@@ -2,8 +2,7 @@
  * Measures time for a node, in ticks, and wakes the node when the Raft core next has something to
  * do. The timer sleeps until then, so that an idle node uses almost no CPU time.
  */
-import type { Clock, Scope } from "effect"
-import { Effect, FiberHandle } from "effect"
+import { Clock, Effect, FiberHandle, type Scope } from "effect"
 import { monotonicMillis } from "../service/MonotonicTime.js"
 
 /** Length of a tick in milliseconds. A tick is the unit of the Raft core's timeouts. */
@@ -61,8 +60,8 @@ export interface Ticker {
 
 /** Returns a function that tells the microseconds since this call. */
 export const stopwatch = (clock: Clock.Clock): () => number => {
-  const startNanos = clock.unsafeCurrentTimeNanos()
-  return () => Number(clock.unsafeCurrentTimeNanos() - startNanos) / 1_000
+  const startNanos = clock.currentTimeNanosUnsafe()
+  return () => Number(clock.currentTimeNanosUnsafe() - startNanos) / 1_000
 }
 
 /**
@@ -87,7 +86,7 @@ export const make = (
   alarm: Alarm = clockAlarm
 ): Effect.Effect<Ticker, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const clock = yield* Effect.clock
+    const clock = yield* Clock.Clock
     let armedFor = Infinity
     let isArmed = false
     const setAlarm = yield* alarm(() => {
@@ -95,7 +94,7 @@ export const make = (
       wake(Math.max(0, monotonicMillis(clock) - armedFor))
     })
     let countedTo = monotonicMillis(clock)
-    let wallMillis = clock.unsafeCurrentTimeMillis()
+    let wallMillis = clock.currentTimeMillisUnsafe()
     let monotonicAtWall = countedTo
     let lateAt = -Infinity
     let longestLagTicks = 0
@@ -108,7 +107,7 @@ export const make = (
     return {
       elapsed: (ticksUntilDue, graceTicks) => {
         const now = monotonicMillis(clock)
-        const wall = clock.unsafeCurrentTimeMillis()
+        const wall = clock.currentTimeMillisUnsafe()
         const slept = hasSlept(now, wall)
         wallMillis = wall
         monotonicAtWall = now

@@ -12,7 +12,7 @@ import { Effect, FiberRef } from "effect"
  */
 export const PRIORITY = 1
 
-export const yieldNow: Effect.Effect<void> = Effect.yieldNow({ priority: PRIORITY })
+export const yieldNow: Effect.Effect<void> = Effect.yieldNowWith(PRIORITY)
 
 /** A function that runs its work as a background task. */
 export const later: Effect.Effect<(work: () => void) => void> = Effect.map(

@@ -38,7 +38,7 @@ export interface Link {
   readonly close: () => void
 }
 
-export class ClientNetwork extends Context.Tag("raftcache/ClientNetwork")<ClientNetwork, {
+export class ClientNetwork extends Context.Service<ClientNetwork, {
   /** The addresses that the application has given; at least one. */
   readonly addresses: ReadonlyArray<string>
   /**
@@ -46,4 +46,4 @@ export class ClientNetwork extends Context.Tag("raftcache/ClientNetwork")<Client
    * limit: the caller closes a link that stays silent.
    */
   readonly open: (address: string, handlers: LinkHandlers) => Link
-}>() {}
+}>()("raftcache/ClientNetwork") {}

@@ -3,8 +3,7 @@
  * interface, including recovery, runs unchanged on a simulated disk that tears, loses and corrupts
  * writes.
  */
-import type { Effect } from "effect"
-import { Context, Data } from "effect"
+import { Context, Data, type Effect } from "effect"
 
 export class DiskError extends Data.TaggedError("DiskError")<{
   readonly operation:
@@ -43,7 +42,7 @@ export class DiskError extends Data.TaggedError("DiskError")<{
   readonly cause: unknown
 }> {}
 
-export class Disk extends Context.Tag("raftcache/Disk")<Disk, {
+export class Disk extends Context.Service<Disk, {
   /** The path of the folder or a similar description, for error messages. */
   readonly location: string
   /**
@@ -106,4 +105,4 @@ export class Disk extends Context.Tag("raftcache/Disk")<Disk, {
   readonly remove: (file: string) => Effect.Effect<void, DiskError>
   /** Completes when every file creation, rename and removal so far would survive a power cut. */
   readonly syncDirectory: Effect.Effect<void, DiskError>
-}>() {}
+}>()("raftcache/Disk") {}

@@ -6,7 +6,7 @@ import { Context } from "effect"
 
 export type Cancel = () => void
 
-export class EventLoop extends Context.Tag("raftcache/EventLoop")<EventLoop, {
+export class EventLoop extends Context.Service<EventLoop, {
   /** The wall clock, in milliseconds since 1970. */
   readonly nowMillis: () => number
   /** Never goes back. It may advance within a turn, which ends the slices of long work. */
@@ -18,4 +18,4 @@ export class EventLoop extends Context.Tag("raftcache/EventLoop")<EventLoop, {
   /** Runs `work` as background work (service/Background.ts). */
   readonly background: (work: () => void) => void
   readonly after: (millis: number, work: () => void) => Cancel
-}>() {}
+}>()("raftcache/EventLoop") {}

@@ -2,7 +2,7 @@
  * Parses and formats the list of members with their addresses, as written on the command line:
  * `n1=10.0.0.1:7101,n2=10.0.0.2:7101,n3=[::1]:7101`.
  */
-import { Either } from "effect"
+import { Result } from "effect"
 import type { NewMember, NodeId } from "../raft/Event.js"
 
 /** A member of the cluster, and the address at which the other members connect to it. */
@@ -28,35 +28,35 @@ export const PORT_LIMIT = 65_535
  */
 export const parseAddress = (
   given: string
-): Either.Either<{ readonly host: string; readonly port: number }, string> => {
+): Result.Result<{ readonly host: string; readonly port: number }, string> => {
   const text = given.trim().replace(/^(redis|tcp):\/\//i, "")
   const colon = text.lastIndexOf(":")
   const host = text.slice(0, colon).replace(/ $/, "").replace(/^\[(.*)\]$/, "$1")
   const port = Number(text.slice(colon + 1))
   if (colon < 1 || host === "" || text.endsWith(":")) {
-    return Either.left(`"${text}" is not host:port`)
+    return Result.fail(`"${text}" is not host:port`)
   }
   if (!Number.isInteger(port) || port < 0 || port > PORT_LIMIT) {
-    return Either.left(`"${text}": the port must be a whole number from 0 to ${PORT_LIMIT}`)
+    return Result.fail(`"${text}": the port must be a whole number from 0 to ${PORT_LIMIT}`)
   }
-  return Either.right({ host, port })
+  return Result.succeed({ host, port })
 }
 
 export const formatAddress = ({ host, port }: { host: string; port: number }): string =>
   host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`
 
 /** Parses `id=host:port`. The left side of the result is an error message. */
-export const parseMember = (text: string): Either.Either<Member, string> => {
+export const parseMember = (text: string): Result.Result<Member, string> => {
   const equals = text.indexOf("=")
-  if (equals < 1) return Either.left(`"${text}" is not id=host:port`)
+  if (equals < 1) return Result.fail(`"${text}" is not id=host:port`)
   const id = text.slice(0, equals).trim()
   if (!ID.test(id)) {
-    return Either.left(
+    return Result.fail(
       `"${id}" is not a valid node id: use up to 64 letters, digits, "_", "." and "-", and ` +
         "begin with a letter or digit"
     )
   }
-  return Either.map(parseAddress(text.slice(equals + 1)), (address) => ({ id, ...address }))
+  return Result.map(parseAddress(text.slice(equals + 1)), (address) => ({ id, ...address }))
 }
 
 /** A comma, a semicolon, a line break, or spaces after a port. */
@@ -67,10 +67,10 @@ export const split = (text: string): ReadonlyArray<string> =>
   text.split(SEPARATOR).map((each) => each.trim()).filter((each) => each !== "")
 
 /** Parses a list of members. Keeps their order. */
-export const parse = (text: string): Either.Either<ReadonlyArray<Member>, string> => {
+export const parse = (text: string): Result.Result<ReadonlyArray<Member>, string> => {
   const listed = split(text)
-  return Either.flatMap(
-    Either.all((listed.length > 0 ? listed : [text]).map(parseMember)),
+  return Result.flatMap(
+    Result.all((listed.length > 0 ? listed : [text]).map(parseMember)),
     validate
   )
 }
@@ -78,18 +78,18 @@ export const parse = (text: string): Either.Either<ReadonlyArray<Member>, string
 /** Rejects duplicate ids, duplicate addresses and more than `MEMBERS_LIMIT` members. */
 export const validate = (
   members: ReadonlyArray<Member>
-): Either.Either<ReadonlyArray<Member>, string> => {
+): Result.Result<ReadonlyArray<Member>, string> => {
   if (members.length > MEMBERS_LIMIT) {
-    return Either.left(`${members.length} members are too many: the limit is ${MEMBERS_LIMIT}`)
+    return Result.fail(`${members.length} members are too many: the limit is ${MEMBERS_LIMIT}`)
   }
   const seen = new Set<string>()
   for (const member of members) {
     for (const name of [member.id, formatAddress(member)]) {
-      if (seen.has(name)) return Either.left(`${name} is listed twice`)
+      if (seen.has(name)) return Result.fail(`${name} is listed twice`)
       seen.add(name)
     }
   }
-  return Either.right(members)
+  return Result.succeed(members)
 }
 
 /** Formats members as the comma-separated list that `parse` reads. */

@@ -1,12 +1,11 @@
 /** The time for deadlines and leases, which setting the wall clock must not affect. */
-import type { Clock } from "effect"
-import { Effect, Schedule, ScheduleDecision, ScheduleInterval } from "effect"
+import { Clock, Effect, Schedule, ScheduleDecision, ScheduleInterval } from "effect"
 
 export const monotonicMillis = (clock: Clock.Clock): number =>
-  Number(clock.unsafeCurrentTimeNanos() / 1_000_000n)
+  Number(clock.currentTimeNanosUnsafe() / 1_000_000n)
 
 /** Takes the place of `Clock.currentTimeMillis` where a duration is measured. */
-export const monotonicNow: Effect.Effect<number> = Effect.map(Effect.clock, monotonicMillis)
+export const monotonicNow: Effect.Effect<number> = Effect.map(Clock.Clock, monotonicMillis)
 
 /** Like `Schedule.spaced` with `Schedule.upTo`, which measures its limit by the date. */
 export const spacedUpTo = (pauseMillis: number, limitMillis: number): Schedule.Schedule<void> =>
@@ -26,7 +25,7 @@ export const spacedUpTo = (pauseMillis: number, limitMillis: number): Schedule.S
 export const cachedMonotonic = (clock: Clock.Clock): () => number => {
   let [lastDate, millis] = [NaN, 0]
   return () => {
-    const date = clock.unsafeCurrentTimeMillis()
+    const date = clock.currentTimeMillisUnsafe()
     if (date !== lastDate) [lastDate, millis] = [date, monotonicMillis(clock)]
     return millis
   }

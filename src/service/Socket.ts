@@ -1,6 +1,5 @@
 /** The connections of clients, as a server sees them: TCP or TLS, or a simulation of either. */
-import type { Effect, Scope } from "effect"
-import { Context, Data } from "effect"
+import { Context, Data, type Effect, type Scope } from "effect"
 
 export interface Handlers {
   /** The bytes are valid only during the call. */
@@ -62,6 +61,6 @@ export interface Bound {
 export class ListenError extends Data.TaggedError("ListenError")<{ readonly cause: Error }> {}
 
 /** The port on which a server listens. */
-export class Listener extends Context.Tag("raftcache/Listener")<Listener, {
+export class Listener extends Context.Service<Listener, {
   readonly listen: (acceptor: Acceptor) => Effect.Effect<Bound, ListenError, Scope.Scope>
-}>() {}
+}>()("raftcache/Listener") {}

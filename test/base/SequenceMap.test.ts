@@ -1,8 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { getHeapSpaceStatistics } from "node:v8"
 import { SequenceMap } from "../../src/base/SequenceMap.js"
 import * as Garbage from "../Garbage.js"
+import { itHolds } from "../Properties.js"
 
 interface Item {
   readonly text: string
@@ -40,7 +41,7 @@ describe("a sequence map", () => {
     assert.strictEqual(waiting.size, 1)
   })
 
-  it.prop(
+  itHolds(
     "behaves like a Map with items in the order of their numbers",
     [fc.array(operation, { maxLength: 200 })],
     ([operations]) => {

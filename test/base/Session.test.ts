@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../Properties.js"
 import * as Session from "../../src/base/Session.js"
 
 const client = "0123456789abcdef"
@@ -75,7 +76,7 @@ describe("a session", () => {
     sequence: fc.integer({ min: 1, max: 5 })
   }))
 
-  it.prop("applies 1, 2, 3 of each epoch once and in order, whatever arrives", [
+  itHolds("applies 1, 2, 3 of each epoch once and in order, whatever arrives", [
     positions
   ], ([arrived]) => {
     const table = Session.make()

@@ -7,7 +7,7 @@
  *
  *   npm run bench -- snapshot [--keys N] [--bytes N] [--later N] [--type string | zset]...
  */
-import { Context, Effect, Exit, Layer, Logger, LogLevel, Scope } from "effect"
+import { Context, Effect, Exit, Layer, References, Scheduler, Scope } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs"
@@ -75,10 +75,7 @@ const TYPES = {
 
 const type = TYPES[values.type[0]]
 
-const program = Effect.withScheduler(
-  NodeProgram.make({ ...Timeouts.defaults, requestTimeoutMillis: 600_000 }),
-  ImmediateScheduler.scheduler
-)
+const program = Effect.provideService(NodeProgram.make({ ...Timeouts.defaults, requestTimeoutMillis: 600_000 }), Scheduler.Scheduler, ImmediateScheduler.scheduler)
 
 const open = async () => {
   Effect.runFork(Garbage.collectEarly(totalmem()))
@@ -95,10 +92,10 @@ const open = async () => {
     send: () => {}
   }
   const network = Layer.succeed(Network, silence)
-  const layer = Layer.scoped(Node, program).pipe(
+  const layer = Layer.effect(Node, program).pipe(
     Layer.provide(Layer.merge(storage, network)),
     Layer.provideMerge(LocalStore.layer()),
-    Layer.provide(Logger.minimumLogLevel(LogLevel.Warning))
+    Layer.provide(Layer.succeed(References.MinimumLogLevel, "Warn"))
   )
   const context = await Effect.runPromise(Layer.buildWithScope(layer, scope))
   return {

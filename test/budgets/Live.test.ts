@@ -40,7 +40,7 @@ const timersOf = (work: () => void): number => {
 describe.each([["small", 100], ["large", 300_000]])("for a %s batch,", (_, length) => {
   const bytes = new Uint8Array(length)
 
-  it.scoped("the disk makes one write and one sync on a file that stays open", () =>
+  it.effect("the disk makes one write and one sync on a file that stays open", () =>
     Effect.gen(function*() {
       const disk = Context.get(yield* Layer.build(NodeDisk.layer(yield* temporaryFolder)), Disk)
       const opens = countCalls("open", "openSync")
@@ -48,13 +48,13 @@ describe.each([["small", 100], ["large", 300_000]])("for a %s batch,", (_, lengt
       const syncs = countCalls("fsync", "fsyncSync", "fdatasync", "fdatasyncSync")
       const closes = countCalls("close", "closeSync")
       for (const _ of range(TIMES)) {
-        yield* Effect.async((resume) => disk.appendAndSync("log", bytes, () => resume(Effect.void)))
+        yield* Effect.callback((resume) => disk.appendAndSync("log", bytes, () => resume(Effect.void)))
       }
       yield* disk.remove("log")
       expect([opens(), writes(), syncs(), closes()]).toEqual([1, TIMES, TIMES, 1])
     }))
 
-  it.scoped("the network makes one write, adds one header, and sets no timer", () =>
+  it.effect("the network makes one write, adds one header, and sets no timer", () =>
     Effect.gen(function*() {
       const { node, peer } = yield* linked
       const bytesBefore = peer.socket.bytesRead
@@ -73,16 +73,16 @@ describe.each([["small", 100], ["large", 300_000]])("for a %s batch,", (_, lengt
 const skippingClock = (): Clock.Clock => {
   let now = 0
   return Object.assign(Clock.make(), {
-    unsafeCurrentTimeMillis: () => now,
-    unsafeCurrentTimeNanos: () => BigInt(Math.round(1e6 * now)),
+    currentTimeMillisUnsafe: () => now,
+    currentTimeNanosUnsafe: () => BigInt(Math.round(1e6 * now)),
     sleep: (duration: Duration.Duration) =>
-      Effect.async<void>((resume) => void setImmediate(resume, Effect.void)).pipe(
+      Effect.callback<void>((resume) => void setImmediate(resume, Effect.void)).pipe(
         Effect.map(() => void (now += Duration.toMillis(duration)))
       )
   })
 }
 
-it.scoped("the network dials a peer that has died at most 30 times in ten seconds", () =>
+it.effect("the network dials a peer that has died at most 30 times in ten seconds", () =>
   Effect.gen(function*() {
     const { listener, peer, port } = yield* linked
     const incoming = yield* RawPeer.dial(port)
@@ -95,4 +95,4 @@ it.scoped("the network dials a peer that has died at most 30 times in ten second
       socket.destroy()
       expect(dials).toBeLessThanOrEqual(30)
     }
-  }).pipe(Effect.withClock(skippingClock())))
+  }).pipe(Effect.provideService(Clock.Clock, skippingClock())))

@@ -3,8 +3,7 @@
  * what they use. No oracles watch them, because oracles retain the whole history.
  */
 import { assert } from "@effect/vitest"
-import type { Clock } from "effect"
-import { Context, Effect, Layer, Logger, LogLevel, Random, Scope } from "effect"
+import { Clock, Context, Effect, Layer, Random, References, Scope } from "effect"
 import { onTestFinished } from "vitest"
 import * as LocalStore from "../../src/access/node/LocalStore.js"
 import * as MemoryShares from "../../src/base/MemoryShares.js"
@@ -33,7 +32,7 @@ const NOTHING = { syncs: 0, diskBytes: 0, messages: 0, networkBytes: 0, timers: 
 /** Sums over all nodes. `diskBytes` are written or read, and `steps` are those of the Raft core. */
 type Usage = typeof NOTHING
 
-type Service = Node["Type"]
+type Service = Node["Service"]
 
 /** The first election and the rise of the feature level are over by then. */
 const START_MICROS = 3_000_000
@@ -117,9 +116,9 @@ export class MeteredCluster {
     )
     const program = Layer.buildWithScope(layer, Effect.runSync(Scope.make())).pipe(
       Effect.map((services) => this.#nodes[number] = Context.get(services, Node)),
-      Effect.withClock(this.#clock(number)),
-      Effect.withRandom(Random.make(number)),
-      Logger.withMinimumLogLevel(LogLevel.None)
+      Effect.provideService(Clock.Clock, this.#clock(number)),
+      Effect.provideService(Random.Random, Random.make(number)),
+      Effect.provideService(References.MinimumLogLevel, "None")
     )
     const scheduler = new SimScheduler(nodeId(number), this.#world.tasks)
     this.#world.tasks.run(() => Effect.runFork(program, { scheduler }))
@@ -130,7 +129,7 @@ export class MeteredCluster {
     const exact = { skewMillis: 0, driftPartsPerMillion: 0 }
     const { service } = new SimClock(this.#world.timeline, number, exact)
     const sleep: Clock.Clock["sleep"] = (duration) =>
-      Effect.zipRight(this.#count("timers"), service.sleep(duration))
+      Effect.andThen(this.#count("timers"), service.sleep(duration))
     return { ...service, sleep }
   }
 

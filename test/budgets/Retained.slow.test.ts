@@ -67,7 +67,7 @@ describe("the live layers retain few objects and timers", () => {
     }, 3 * BUDGET_OBJECTS)
   })
 
-  it.scopedLive("after connections of a peer", () =>
+  it.live("after connections of a peer", () =>
     Effect.gen(function*() {
       const { node, port } = yield* linked
       const visit = Effect.scoped(Effect.gen(function*() {
@@ -78,7 +78,7 @@ describe("the live layers retain few objects and timers", () => {
         yield* Queue.takeAll(node.introduced)
       }))
       yield* visit
-      const load = () => Effect.runPromise(Effect.repeatN(visit, ROUNDS))
+      const load = () => Effect.runPromise(Effect.repeat(visit, { times: ROUNDS }))
       yield* Effect.promise(() => expectFewRetained(load))
     }))
 })

@@ -27,19 +27,19 @@ const clusterWith = (events: Record<number, "connect" | "timeout">, redisPort?: 
 afterEach(() => void vi.restoreAllMocks())
 
 describe("a cluster to try out", () => {
-  it.scopedLive("leaves out the ports at which a server accepts connections", () =>
+  it.live("leaves out the ports at which a server accepts connections", () =>
     Effect.gen(function*() {
       const { members } = yield* clusterWith({ 6379: "connect", 6380: "connect" })
       expect(members).toMatchObject([{ redisPort: 6381 }])
     }))
 
-  it.scopedLive("takes a port for free if connections to it are dropped", () =>
+  it.live("takes a port for free if connections to it are dropped", () =>
     Effect.gen(function*() {
       const { members } = yield* clusterWith({ 6379: "timeout" })
       expect(members).toMatchObject([{ redisPort: 6379 }])
     }))
 
-  it.scopedLive("refuses a --port at which a server accepts connections", () =>
+  it.live("refuses a --port at which a server accepts connections", () =>
     Effect.gen(function*() {
       const { members, start } = yield* clusterWith({ 6379: "connect" }, 6379)
       expect((yield* Effect.flip(start(members[0]!))).message).toMatch(

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import { afterEach, vi } from "vitest"
 import * as CommandFlags from "../../src/cli/CommandFlags.js"
 import * as Flags from "../../src/cli/Flags.js"
@@ -10,10 +10,10 @@ const flags = {
   heartbeat: { ...Flag.integer(1, 100), default: 50 }
 } satisfies Flags.Table
 
-const read = (argv: ReadonlyArray<string>) => Effect.either(Flags.ofCommand(argv, flags))
+const read = (argv: ReadonlyArray<string>) => Effect.result(Flags.ofCommand(argv, flags))
 
 const refusal = (argv: ReadonlyArray<string>) =>
-  Effect.map(read(argv), Either.match({ onLeft: ({ message }) => message, onRight: () => "read" }))
+  Effect.map(read(argv), Result.match({ onFailure: ({ message }) => message, onSuccess: () => "read" }))
 
 describe("flags", () => {
   afterEach(() => {
@@ -24,15 +24,15 @@ describe("flags", () => {
   it.effect("override environment variables, which override the defaults", () =>
     Effect.gen(function*() {
       process.env.RAFTCACHE_DATA = "there"
-      assert.deepStrictEqual(yield* read([]), Either.right({ data: "there", heartbeat: 50 }))
+      assert.deepStrictEqual(yield* read([]), Result.succeed({ data: "there", heartbeat: 50 }))
       process.env.RAFTCACHE_HEARTBEAT = "70"
       assert.deepStrictEqual(
         yield* read(["--data", "here"]),
-        Either.right({ data: "here", heartbeat: 70 })
+        Result.succeed({ data: "here", heartbeat: 70 })
       )
       assert.deepStrictEqual(
         yield* read(["--data=here", "--heartbeat", "90"]),
-        Either.right({ data: "here", heartbeat: 90 })
+        Result.succeed({ data: "here", heartbeat: 90 })
       )
     }))
 
@@ -40,9 +40,9 @@ describe("flags", () => {
     Effect.gen(function*() {
       const data = " n1=a:1,n2=b:2 "
       process.env.RAFTCACHE_DATA = data
-      assert.deepStrictEqual(yield* read([]), Either.right({ data, heartbeat: 50 }))
+      assert.deepStrictEqual(yield* read([]), Result.succeed({ data, heartbeat: 50 }))
       delete process.env.RAFTCACHE_DATA
-      assert.deepStrictEqual(yield* read(["--data", data]), Either.right({ data, heartbeat: 50 }))
+      assert.deepStrictEqual(yield* read(["--data", data]), Result.succeed({ data, heartbeat: 50 }))
     }))
 
   it.effect("that are invalid are reported with the reason", () =>
@@ -84,7 +84,7 @@ describe("a variable as people save it", () => {
     vi.stubEnv(Flags.toVariable(name), text)
     const warnings: Array<string> = []
     const values = Flags.peek({ [name]: table[name]! }, new Map(), warnings)
-    return { value: Either.getOrThrow(values)[name], warnings }
+    return { value: Result.getOrThrow(values)[name], warnings }
   }
 
   it.each([
@@ -121,7 +121,7 @@ describe("a variable as people save it", () => {
   const refused = (name: string, text: string): string => {
     vi.stubEnv(Flags.toVariable(name), text)
     const values = Flags.peek({ [name]: CommandFlags.node[name]! }, new Map())
-    return Either.getOrThrow(Either.flip(values)).message
+    return Result.getOrThrow(Result.flip(values)).message
   }
 
   it("is refused if the flag refuses its value", () =>
@@ -148,8 +148,8 @@ describe("a variable as people save it", () => {
       vi.stubEnv(name, undefined)
     }
     vi.stubEnv(variable, value)
-    const checked = Effect.runSync(Effect.either(Flags.checkVariables(CommandFlags.all)))
-    return Either.isLeft(checked) ? checked.left.message : ""
+    const checked = Effect.runSync(Effect.result(Flags.checkVariables(CommandFlags.all)))
+    return Result.isFailure(checked) ? checked.failure.message : ""
   }
 
   it.each([
@@ -201,7 +201,7 @@ describe("the flags of a node", () => {
   })
 
   it.each(["--password", "--requirepass"])("do not include %s, which others could see", (flag) => {
-    const { message } = Either.getOrThrow(Either.flip(Flags.parse([flag, "x"], CommandFlags.node)))
+    const { message } = Result.getOrThrow(Result.flip(Flags.parse([flag, "x"], CommandFlags.node)))
     assert.match(message, new RegExp(`^Unknown option '${flag}'.* Use ${flag}-file, or set RAFT`))
   })
 })

@@ -1,6 +1,6 @@
 /** The help of each command. */
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import * as CommandFlags from "../../src/cli/CommandFlags.js"
 import * as Flags from "../../src/cli/Flags.js"
 import * as Help from "../../src/cli/Help.js"
@@ -45,7 +45,7 @@ describe("the help", () => {
     if (name !== "hash-password") assert.isNotEmpty(commands)
     for (const words of commands) {
       const parsed = Flags.parse(name === "node" ? words : words.slice(1), specs[name]!)
-      assert.isTrue(Either.isRight(parsed), words.join(" "))
+      assert.isTrue(Result.isSuccess(parsed), words.join(" "))
     }
   })
 

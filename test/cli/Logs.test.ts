@@ -1,13 +1,13 @@
 import { assert, it, vi } from "@effect/vitest"
-import { Effect, LogLevel } from "effect"
+import { Effect } from "effect"
 import * as Logs from "../../src/cli/Logs.js"
 
 it("each line is printed once, even if a part of the program provided logs of its own", async () => {
   const print = vi.spyOn(console, "error").mockImplementation(() => {})
-  const logs = Logs.layer(LogLevel.Info)
+  const logs = Logs.layer("Info")
   await Effect.runPromise(Effect.gen(function*() {
     yield* Effect.provide(Effect.void, logs)
-    yield* Effect.provide(Effect.void, Logs.layer(LogLevel.Warning))
+    yield* Effect.provide(Effect.void, Logs.layer("Warn"))
     yield* Effect.provide(Effect.logInfo("once"), logs)
   }))
   const lines = print.mock.calls
@@ -20,7 +20,7 @@ it("a message in JSON is one line, whatever it contains, also from a layer withi
   const print = vi.spyOn(console, "error").mockImplementation(() => {})
   const text = `"},\n{"level":"FATAL"} \\ \u001b[2J ü`
   await Effect.logWarning(text).pipe(
-    Effect.provide(Logs.layer(LogLevel.Warning)),
+    Effect.provide(Logs.layer("Warn")),
     Logs.ofNode("n1"),
     Logs.inFormat("json"),
     Effect.runPromise

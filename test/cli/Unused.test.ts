@@ -39,7 +39,7 @@ const target = (argv: ReadonlyArray<string>) =>
   })
 
 describe("a command of an operator", () => {
-  it.scoped.each<readonly [string, RegExp]>([
+  it.effect.each<readonly [string, RegExp]>([
     ["--at redis://a/3", /names a database/],
     ["--at redis://marker@a", /has a user, but no password/],
     ["--at redis://a --tls-ca FILE", /would not be encrypted/],
@@ -56,7 +56,7 @@ describe("a command of an operator", () => {
     ([line, message]) => Effect.map(refusalOf(target, line), (text) => assert.match(text, message))
   )
 
-  it.scoped.each([
+  it.effect.each([
     "--at a:1 --at a:1",
     "--at redis://a/0",
     "--at redis://a --requirepass-file FILE",
@@ -68,14 +68,14 @@ describe("a command of an operator", () => {
     return Effect.map(refusalOf(target, line), (text) => assert.isEmpty(text))
   })
 
-  it.scoped("prefers the login on its command line to that of a variable", () => {
+  it.effect("prefers the login on its command line to that of a variable", () => {
     vi.stubEnv("RAFTCACHE_PASSWORD", "marker2")
     return Effect.map(refusalOf(target, "--password-file FILE"), (text) => assert.isEmpty(text))
   })
 })
 
 describe("a node", () => {
-  it.scoped("refuses two different passwords", () => {
+  it.effect("refuses two different passwords", () => {
     vi.stubEnv("RAFTCACHE_REQUIREPASS", "marker2")
     return Effect.map(
       refusalOf(Program.command, "--id n1 --data MISSING --requirepass-file FILE"),
@@ -93,7 +93,7 @@ describe("an import", () => {
 })
 
 describe("what has no effect in a mode is refused", () => {
-  it.scoped.each<readonly [string, string]>([
+  it.effect.each<readonly [string, string]>([
     ["restore MISSING --check --id n1", "--id cannot be used"],
     ["wal verify --data MISSING --to 2", "--to cannot be used"],
     ["wal keys --data MISSING --json", "--json cannot be used"],
@@ -107,7 +107,7 @@ describe("what has no effect in a mode is refused", () => {
       Effect.map(refusalOf(Program.command, line), (text) => assert.include(text, message))
   )
 
-  it.scoped("in a simulation of one seed", () =>
+  it.effect("in a simulation of one seed", () =>
     Effect.map(
       refusalOf(SimOptions.read, "--seed 1 --workers 2"),
       (text) => assert.include(text, "--workers cannot be used")

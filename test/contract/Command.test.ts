@@ -1,12 +1,13 @@
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Slab from "../../src/base/bytes/Slab.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
 import { anyKey, command } from "../kv/arbitraries.js"
+import { itHolds } from "../Properties.js"
 
 describe("a key", () => {
-  it.prop(
+  itHolds(
     "can be any byte string, and keeps every byte",
     [fc.uint8Array({ maxLength: 100 })],
     ([bytes]) => {
@@ -16,11 +17,11 @@ describe("a key", () => {
 })
 
 describe("a command", () => {
-  it.prop("is the same after it is encoded and decoded", [command(anyKey)], ([made]) => {
+  itHolds("is the same after it is encoded and decoded", [command(anyKey)], ([made]) => {
     expect(Command.decode(Command.encode(made))).toEqual(made)
   })
 
-  it.prop("has only one encoding, and any other bytes are rejected", [
+  itHolds("has only one encoding, and any other bytes are rejected", [
     fc.oneof(
       fc.uint8Array({ maxLength: 40 }),
       fc.tuple(fc.integer({ min: 7, max: 10 }), fc.uint8Array({ maxLength: 20, max: 5 }))

@@ -1,12 +1,13 @@
 /** Log entries that are applied in several steps. */
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Command from "../../src/contract/Command.js"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as Limits from "../../src/kv/Limits.js"
 import * as Machine from "../../src/kv/Machine.js"
 import * as Store from "../../src/kv/store/Store.js"
 import * as StoreDigest from "../../src/kv/store/StoreDigest.js"
+import { itHolds } from "../Properties.js"
 
 type Line = ReadonlyArray<string>
 
@@ -99,7 +100,7 @@ describe("a transaction of many commands", () => {
     fc.constant(["keys", "n1*"])
   )
 
-  it.prop("has the same replies and result if other stores are used between its steps", [
+  itHolds("has the same replies and result if other stores are used between its steps", [
     fc.array(line, { minLength: 2, maxLength: 20 })
   ], ([lines]) => {
     const calls = lines.map((each) => Command.words(...each))

@@ -2,7 +2,7 @@
  * Random data for the tests of the cache: few different keys, so that commands use the same ones,
  * and every kind of command in the log.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"

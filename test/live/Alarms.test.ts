@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Logger, TestClock } from "effect"
+import { Effect, Layer, Logger } from "effect"
+import { TestClock } from "effect/testing"
 import * as Alarms from "../../src/live/Alarms.js"
 import { Node } from "../../src/node/Node.js"
 import { fakeNode, QUIET } from "../node/Fakes.js"
@@ -26,14 +27,14 @@ const logOf = (statuses: Array<object>, isFull = () => false, meters = {}) =>
       }
     })).pipe(
       Effect.provideService(Node, fakeNode({ meters, state, status } as never)),
-      Effect.provide(Logger.replace(Logger.defaultLogger, logger))
+      Effect.provide(Logger.layer([logger]))
     )
     yield* TestClock.adjust("2 minutes")
     return lines
   })
 
 describe("a follower that cannot catch up", () => {
-  it.scoped("is logged once although its rates change, and again when that has ended", () =>
+  it.effect("is logged once although its rates change, and again when that has ended", () =>
     Effect.gen(function*() {
       const lines = yield* logOf([2.5e6, 2.4e6, 2.6e6].map((taken) => ({
         slowFollowers: [{ id: "n3", taken, written: 9e6 }]
@@ -46,7 +47,7 @@ describe("a follower that cannot catch up", () => {
 })
 
 describe("a leader with congested links", () => {
-  it.scoped("is logged once, with the command that transfers leadership", () =>
+  it.effect("is logged once, with the command that transfers leadership", () =>
     Effect.gen(function*() {
       const [warning, ...rest] = yield* logOf(
         [1_200, 900].map((heartbeatDelayMillis) => ({ id: "n1", heartbeatDelayMillis }))
@@ -58,7 +59,7 @@ describe("a leader with congested links", () => {
     }))
 })
 
-it.scoped("a wait for the feature level is logged only if it lasts", () =>
+it.effect("a wait for the feature level is logged only if it lasts", () =>
   Effect.gen(function*() {
     const waiting = { awaitsLevel: true, busy: "the leader is old" }
     assert.isEmpty(yield* logOf([waiting, waiting]))
@@ -72,7 +73,7 @@ describe("an operator is needed", () => {
   const levelsOf = (...given: Parameters<typeof logOf>) =>
     Effect.map(logOf(...given), (lines) => lines.map((line) => line.split(" ")[0]).join(" "))
 
-  it.scoped.each([
+  it.effect.each([
     { clockErrorMillis: 9_000 },
     { nowMillis: 0 },
     { diskWaitMillis: 5_000 },
@@ -84,7 +85,7 @@ describe("an operator is needed", () => {
       assert.strictEqual(yield* levelsOf(statuses), "WARN INFO WARN ERROR INFO")
     }))
 
-  it.scoped("if the memory is full again and again, but not if it is full for a moment", () =>
+  it.effect("if the memory is full again and again, but not if it is full for a moment", () =>
     Effect.gen(function*() {
       let polls = 0
       assert.strictEqual(yield* levelsOf([], () => polls++ < 4), "")
@@ -93,7 +94,7 @@ describe("an operator is needed", () => {
     }))
 })
 
-it.scoped.each(
+it.effect.each(
   [
     ["is replayed", { appliedIndex: 5 }, false],
     ["may be outdated, because there is no leader", { leader: undefined }, false],

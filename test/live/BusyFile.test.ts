@@ -50,7 +50,7 @@ const diskWithFile = Effect.gen(function*() {
 })
 
 describe("a file that another program has open", () => {
-  it.scoped.each(["EACCES", "EBUSY", "EPERM"])(
+  it.effect.each(["EACCES", "EBUSY", "EPERM"])(
     "is renamed after %s",
     (code) =>
       Effect.gen(function*() {
@@ -61,7 +61,7 @@ describe("a file that another program has open", () => {
       })
   )
 
-  it.scoped("is removed", () =>
+  it.effect("is removed", () =>
     Effect.gen(function*() {
       const disk = yield* diskWithFile
       refuse("unlink", "EBUSY", 3)
@@ -69,7 +69,7 @@ describe("a file that another program has open", () => {
       expect(yield* disk.list).toEqual([])
     }))
 
-  it.scoped("becomes the backup or the export", () =>
+  it.effect("becomes the backup or the export", () =>
     Effect.gen(function*() {
       const path = join(yield* temporaryFolder, "backup")
       const pauses = refuse("rename", "EPERM", 3)
@@ -78,7 +78,7 @@ describe("a file that another program has open", () => {
       expect([pauses.length, FileSystem.readFileSync(path, "utf8")]).toEqual([3, "keys"])
     }))
 
-  it.scoped("is given up after a limited time, with advice", () =>
+  it.effect("is given up after a limited time, with advice", () =>
     Effect.gen(function*() {
       const disk = yield* diskWithFile
       const pauses = refuse("rename", "EPERM", Infinity)
@@ -88,7 +88,7 @@ describe("a file that another program has open", () => {
     }))
 })
 
-it.scoped.each<[string, NodeJS.Platform]>([["EIO", "win32"], ["EPERM", "linux"]])(
+it.effect.each<[string, NodeJS.Platform]>([["EIO", "win32"], ["EPERM", "linux"]])(
   "a rename is not repeated after %s on %s",
   ([code, platform]) =>
     Effect.gen(function*() {

@@ -14,7 +14,7 @@ const opened = (path: string) =>
   )
 
 const outcome = (call: (done: (error: Error | null) => void) => void) =>
-  Effect.async<Error | null>((resume) => call((error) => resume(Effect.succeed(error))))
+  Effect.callback<Error | null>((resume) => call((error) => resume(Effect.succeed(error))))
 
 describe("the thread of the log", () => {
   afterEach(() => {
@@ -22,7 +22,7 @@ describe("the thread of the log", () => {
     syncBuiltinESMExports()
   })
 
-  it.scoped("appends a part of a buffer, and leaves the buffer to its owner", () =>
+  it.effect("appends a part of a buffer, and leaves the buffer to its owner", () =>
     Effect.gen(function*() {
       const path = `${yield* temporaryFolder}/file`
       const [handle, thread] = [yield* opened(path), yield* DiskThread.make]
@@ -33,7 +33,7 @@ describe("the thread of the log", () => {
       assert.strictEqual(readFileSync(path, "utf8"), "bcabcd")
     }))
 
-  it.scoped("appends more than its buffer holds, to two files at once", () =>
+  it.effect("appends more than its buffer holds, to two files at once", () =>
     Effect.gen(function*() {
       const [folder, thread] = [yield* temporaryFolder, yield* DiskThread.make]
       yield* Effect.forEach(["one", "other"], (name) =>
@@ -44,7 +44,7 @@ describe("the thread of the log", () => {
         }), { concurrency: "unbounded" })
     }))
 
-  it.scoped("reports an error with its code, to the call that has caused it", () =>
+  it.effect("reports an error with its code, to the call that has caused it", () =>
     Effect.gen(function*() {
       const handle = yield* opened(`${yield* temporaryFolder}/file`)
       const thread = yield* DiskThread.make
@@ -56,14 +56,14 @@ describe("the thread of the log", () => {
       assert.deepStrictEqual(errors.map(SystemError.codeOf), [undefined, "EBADF", undefined])
     }))
 
-  it.scoped("fails calls after it has ended", () =>
+  it.effect("fails calls after it has ended", () =>
     Effect.gen(function*() {
       const handle = yield* opened(`${yield* temporaryFolder}/file`)
       const thread = yield* Effect.scoped(DiskThread.make)
       assert.match(String(yield* outcome((done) => thread.fsync(handle, done))), /has exited/)
     }))
 
-  it.scoped("is replaced by the thread pool, with a warning, if it cannot be started", () =>
+  it.effect("is replaced by the thread pool, with a warning, if it cannot be started", () =>
     Effect.gen(function*() {
       vi.spyOn(Threads, "Worker").mockImplementation(() => {
         throw new Error("Worker initialization failure")

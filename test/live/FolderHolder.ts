@@ -5,8 +5,8 @@ import { Effect } from "effect"
 import * as FolderLock from "../../src/live/FolderLock.js"
 
 FolderLock.acquire(process.argv[2]!).pipe(
-  Effect.zipRight(Effect.sync(() => process.stdout.write("held\n"))),
-  Effect.zipRight(Effect.never),
+  Effect.andThen(Effect.sync(() => process.stdout.write("held\n"))),
+  Effect.andThen(Effect.never),
   Effect.scoped,
   Effect.runFork
 )

@@ -17,7 +17,7 @@ import { temporaryFolder } from "./TemporaryFolder.js"
 const hold = (folder: string) =>
   Effect.gen(function*() {
     const scope = yield* Scope.make()
-    const exit = yield* Effect.exit(Scope.extend(FolderLock.acquire(folder), scope))
+    const exit = yield* Effect.exit(Scope.provide(FolderLock.acquire(folder), scope))
     yield* Effect.addFinalizer(() => Scope.close(scope, Exit.void))
     return { exit, release: Scope.close(scope, Exit.void) }
   })
@@ -57,7 +57,7 @@ const holder = (folder: string, workFolder: string) =>
   )
 
 describe("a folder lock", () => {
-  it.scoped("has one holder at a time, until it is released", () =>
+  it.effect("has one holder at a time, until it is released", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const first = yield* hold(folder)
@@ -69,7 +69,7 @@ describe("a folder lock", () => {
       yield* assertFree(folder)
     }))
 
-  it.scoped("has at most one holder under concurrent attempts, and is free after that", () =>
+  it.effect("has at most one holder under concurrent attempts, and is free after that", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       for (let round = 0; round < 10; round++) {
@@ -81,7 +81,7 @@ describe("a folder lock", () => {
       }
     }))
 
-  it.scoped(
+  it.effect(
     "is held by another process until it dies, even while that is stopped",
     () =>
       Effect.gen(function*() {
@@ -99,7 +99,7 @@ describe("a folder lock", () => {
     20_000
   )
 
-  it.scoped("works for a path that is too long for a socket", () =>
+  it.effect("works for a path that is too long for a socket", () =>
     Effect.gen(function*() {
       const folder = Path.join(yield* temporaryFolder, "long".repeat(40))
       yield* Effect.promise(() => FileSystem.mkdir(folder))
@@ -111,7 +111,7 @@ describe("a folder lock", () => {
       yield* assertFree(folder)
     }))
 
-  it.scoped.each(["short", "long".repeat(40)])(
+  it.effect.each(["short", "long".repeat(40)])(
     "is the same for a symbolic link to the folder: %s",
     (name) =>
       Effect.gen(function*() {
@@ -124,7 +124,7 @@ describe("a folder lock", () => {
       })
   )
 
-  it.scoped.each(["short", "long".repeat(40)])(
+  it.effect.each(["short", "long".repeat(40)])(
     "says whether this process or another one holds it: %s",
     (name) =>
       Effect.gen(function*() {
@@ -145,7 +145,7 @@ describe("a folder lock", () => {
     20_000
   )
 
-  it.scoped("does not remove a file with the name of a lock", () =>
+  it.effect("does not remove a file with the name of a lock", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       yield* Effect.promise(() => FileSystem.writeFile(Path.join(folder, "lock-1"), "mine"))
@@ -173,7 +173,7 @@ describe("a folder lock on a file system without sockets", () => {
     vi.unstubAllEnvs()
   })
 
-  it.scoped.runIf(hasFlock)(
+  it.effect.runIf(hasFlock)(
     "has one holder at a time, and leaves no file",
     () =>
       Effect.gen(function*() {
@@ -190,7 +190,7 @@ describe("a folder lock on a file system without sockets", () => {
       })
   )
 
-  it.scoped.runIf(hasFlock)(
+  it.effect.runIf(hasFlock)(
     "is not available while another process holds it by a socket",
     () =>
       Effect.gen(function*() {
@@ -201,7 +201,7 @@ describe("a folder lock on a file system without sockets", () => {
       })
   )
 
-  it.scoped("fails with the reason if the system has no other lock, either", () =>
+  it.effect("fails with the reason if the system has no other lock, either", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       holdNoSockets()

@@ -1,5 +1,5 @@
 import { assert, beforeEach, describe, it, vi } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Scheduler } from "effect"
 import * as ImmediateScheduler from "../../src/live/ImmediateScheduler.js"
 import * as SystemTime from "../../src/live/SystemTime.js"
 import * as Background from "../../src/service/Background.js"
@@ -21,7 +21,7 @@ const work = (millis: number) => Effect.sync(() => void (nowMillis += millis))
 const turnsDuring = async (
   times: number,
   millis: number,
-  pause: Effect.Effect<void> = Effect.yieldNow()
+  pause: Effect.Effect<void> = Effect.yieldNow
 ): Promise<number> => {
   let turns = 0
   let isOver = false
@@ -30,8 +30,8 @@ const turnsDuring = async (
     if (!isOver) setImmediate(count)
   }
   setImmediate(count)
-  const worker = Effect.repeatN(Effect.zipRight(work(millis), pause), times - 1)
-  await Effect.runPromise(Effect.withScheduler(worker, ImmediateScheduler.scheduler))
+  const worker = Effect.repeat(Effect.andThen(work(millis), pause), { times: times - 1 })
+  await Effect.runPromise(Effect.provideService(worker, Scheduler.Scheduler, ImmediateScheduler.scheduler))
   isOver = true
   return turns
 }
@@ -52,17 +52,17 @@ describe("the scheduler", () => {
   it("gives background fibers a share of the time if other fibers are always ready", async () => {
     const STEPS = 30
     const done: Array<string> = []
-    const step = (name: string) => Effect.zipRight(work(1), Effect.sync(() => void done.push(name)))
-    const busy = Effect.forever(Effect.zipRight(step("busy"), Effect.yieldNow()))
+    const step = (name: string) => Effect.andThen(work(1), Effect.sync(() => void done.push(name)))
+    const busy = Effect.forever(Effect.andThen(step("busy"), Effect.yieldNow))
     // Not `repeatN`: it yields once more after each step, with the default priority.
     const steps = Array.from({ length: STEPS }, () => step("background"))
-    const background = Effect.forEach(steps, (each) => Effect.zipRight(each, Background.yieldNow))
+    const background = Effect.forEach(steps, (each) => Effect.andThen(each, Background.yieldNow))
     await Effect.runPromise(
       Effect.gen(function*() {
-        const busyFiber = yield* Effect.fork(busy)
+        const busyFiber = yield* Effect.forkChild(busy)
         yield* background
         yield* Fiber.interrupt(busyFiber)
-      }).pipe(Effect.withScheduler(ImmediateScheduler.scheduler))
+      }).pipe(Effect.provideService(Scheduler.Scheduler, ImmediateScheduler.scheduler))
     )
     const others = done.filter((name) => name === "busy").length
     assert.isAtLeast(others, 20)

@@ -1,6 +1,7 @@
 /** Which members a joining node asks, and for how long. The members are servers with set replies. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Logger, LogLevel, TestClock } from "effect"
+import { Clock, Effect, Fiber, References } from "effect"
+import { TestClock } from "effect/testing"
 import * as Net from "node:net"
 import * as JoinCluster from "../../src/live/JoinCluster.js"
 
@@ -18,30 +19,30 @@ const member = (...replies: ReadonlyArray<string>) =>
     const server = Net.createServer((socket) =>
       socket.once("data", () => socket.end(replies[requests++] ?? replies.at(-1)!))
     )
-    yield* Effect.async((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void)))
+    yield* Effect.callback((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void)))
     yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
     const { port } = server.address() as Net.AddressInfo
     return { host: "127.0.0.1", port, requests: () => requests }
   })
 
-type Member = Effect.Effect.Success<ReturnType<typeof member>>
+type Member = Effect.Success<ReturnType<typeof member>>
 
 /** Joins, and skips each delay between two rounds of requests. */
 const enter = (at: Member, ...others: ReadonlyArray<Member>) =>
   Effect.gen(function*() {
-    const joining = yield* Effect.fork(JoinCluster.enter(self, { at, others, replaces: undefined }))
-    while (joining.unsafePoll() === null) {
+    const joining = yield* Effect.forkChild(JoinCluster.enter(self, { at, others, replaces: undefined }))
+    while (joining.pollUnsafe() === null) {
       yield* Effect.promise(() => new Promise(setImmediate))
-      const next = (yield* TestClock.currentTimeMillis) + JoinCluster.RETRY_MILLIS
+      const next = (yield* Clock.currentTimeMillis) + JoinCluster.RETRY_MILLIS
       if ((yield* TestClock.sleeps()).pipe((all) => [...all].includes(next))) {
         yield* TestClock.setTime(next)
       }
     }
     return yield* Fiber.join(joining)
-  }).pipe(Logger.withMinimumLogLevel(LogLevel.None))
+  }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
 
 describe("a node that joins", () => {
-  it.scoped("asks the next address if one does not answer or has no leader", () =>
+  it.effect("asks the next address if one does not answer or has no leader", () =>
     Effect.gen(function*() {
       const all = yield* Effect.all([
         member(SILENCE),
@@ -53,22 +54,22 @@ describe("a node that joins", () => {
       assert.deepStrictEqual(all.map(({ requests }) => requests()), [1, 1, 1, 0])
     }))
 
-  it.scoped("asks again until a member answers", () =>
+  it.effect("asks again until a member answers", () =>
     Effect.gen(function*() {
       const late = yield* member(SILENCE, SILENCE, ADDED)
       yield* enter(late)
       assert.strictEqual(late.requests(), 3)
     }))
 
-  it.scoped("gives up if no address answers for a long time, and names them all", () =>
+  it.effect("gives up if no address answers for a long time, and names them all", () =>
     Effect.gen(function*() {
       const [one, other] = yield* Effect.all([member(SILENCE), member(SILENCE)])
       const { message } = yield* Effect.flip(enter(one, other))
       assert.match(message, new RegExp(`^no answer from .*:${one.port} .*; no .*:${other.port} `))
-      assert.strictEqual(yield* TestClock.currentTimeMillis, JoinCluster.ANSWER_WAIT_MILLIS)
+      assert.strictEqual(yield* Clock.currentTimeMillis, JoinCluster.ANSWER_WAIT_MILLIS)
     }))
 
-  it.scoped("waits longer for a cluster that answers, but has no leader", () =>
+  it.effect("waits longer for a cluster that answers, but has no leader", () =>
     Effect.gen(function*() {
       const rounds = JoinCluster.ANSWER_WAIT_MILLIS / JoinCluster.RETRY_MILLIS + 5
       const slow = yield* member(...Array<string>(rounds).fill(NO_LEADER), ADDED)
@@ -76,7 +77,7 @@ describe("a node that joins", () => {
       assert.strictEqual(slow.requests(), rounds + 1)
     }))
 
-  it.scoped("stops at a permanent refusal", () =>
+  it.effect("stops at a permanent refusal", () =>
     Effect.gen(function*() {
       const [strict, other] = yield* Effect.all([member("-NOAUTH Log in\r\n"), member(ADDED)])
       assert.strictEqual((yield* Effect.flip(enter(strict, other))).message, "NOAUTH Log in")

@@ -33,15 +33,15 @@ const syncing = (file: string, millis: number) =>
     })
     const spies = WATCHED.map((name) => vi.spyOn(FileSystem, name))
     syncBuiltinESMExports()
-    const sync = yield* Effect.tap(Effect.fork(disk.sync(file)), Effect.yieldNow())
+    const sync = yield* Effect.tap(Effect.forkChild(disk.sync(file)), Effect.yieldNow)
     clock.mockReturnValue(millis)
     const calls = () => WATCHED.filter((_, at) => spies[at]!.mock.calls.length > 0)
-    const recover = Effect.zipRight(Effect.sync(() => end()), Fiber.join(sync))
+    const recover = Effect.andThen(Effect.sync(() => end()), Fiber.join(sync))
     return { before, calls, disk, freeBytes, recover }
   })
 
 describe("while a sync of the log is late", () => {
-  it.scoped("appends and reads go on in other threads", () =>
+  it.effect("appends and reads go on in other threads", () =>
     Effect.gen(function*() {
       const { calls, disk, recover } = yield* syncing(SEGMENT, LATE_MILLIS)
       yield* disk.append(SEGMENT, BYTE)
@@ -51,7 +51,7 @@ describe("while a sync of the log is late", () => {
       expect([count, made]).toEqual([2, []])
     }))
 
-  it.scoped("the metrics have the last known free space", () =>
+  it.effect("the metrics have the last known free space", () =>
     Effect.gen(function*() {
       const { before, calls, freeBytes, recover } = yield* syncing(SEGMENT, LATE_MILLIS)
       const seen = [freeBytes(), calls()]
@@ -60,18 +60,18 @@ describe("while a sync of the log is late", () => {
       expect(calls()).toContain("statfsSync")
     }))
 
-  it.scoped("other files wait for its end", () =>
+  it.effect("other files wait for its end", () =>
     Effect.gen(function*() {
       const { calls, disk, recover } = yield* syncing(SEGMENT, LATE_MILLIS)
       const others = [disk.append("peers", BYTE), disk.list, disk.read(SEGMENT)]
-      const fibers = yield* Effect.forEach(others, (each) => Effect.fork(Effect.asVoid(each)))
-      const made = yield* Effect.map(Effect.yieldNow(), calls)
-      yield* Effect.zipRight(recover, Fiber.joinAll(fibers))
+      const fibers = yield* Effect.forEach(others, (each) => Effect.forkChild(Effect.asVoid(each)))
+      const made = yield* Effect.map(Effect.yieldNow, calls)
+      yield* Effect.andThen(recover, Fiber.joinAll(fibers))
       expect([made, [...yield* disk.read("peers")]]).toEqual([[], [7]])
     }))
 })
 
-it.scoped.each([[SEGMENT, LATE_MILLIS - 1], ["snapshot", LATE_MILLIS]] as const)(
+it.effect.each([[SEGMENT, LATE_MILLIS - 1], ["snapshot", LATE_MILLIS]] as const)(
   "a small append takes no thread-pool round trip while %s has been syncing for %i ms",
   ([file, millis]) =>
     Effect.gen(function*() {

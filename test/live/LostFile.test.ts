@@ -58,7 +58,7 @@ const after = (change: (path: string, copy: string) => void, laterBytes = 1, nex
         onFailure: (error) => StorageFailure.fromDisk(folder)(error).message,
         onSuccess: () => undefined
       }),
-      Effect.provide(Logger.replace(Logger.defaultLogger, logger))
+      Effect.provide(Logger.layer([logger]))
     )
     return { error, logged }
   })
@@ -71,7 +71,7 @@ const swap = (path: string, copy: string) => {
 }
 
 describe.skipIf(process.platform === "win32")("an open file", () => {
-  it.scoped.each(
+  it.effect.each(
     [
       ["is deleted for a copy", replace, 1, 1],
       ["is deleted for a copy that has all its bytes", replace, 0, 0],
@@ -100,12 +100,12 @@ describe.skipIf(process.platform === "win32")("an open file", () => {
       expect((yield* after(change, laterBytes, nextBytes)).error).toMatch(REPLACED)
     }))
 
-  it.scoped("that is replaced is reported when the folder is closed", () =>
+  it.effect("that is replaced is reported when the folder is closed", () =>
     Effect.gen(function*() {
       expect((yield* after(swap)).logged).toEqual([expect.stringMatching(REPLACED)])
     }))
 
-  it.scoped.each(
+  it.effect.each(
     [
       ["on another device", { dev: 1n, ino: 1n }, { dev: 2n, ino: 1n }],
       ["beyond 2^53", { ino: 2n ** 60n }, { ino: 2n ** 60n + 1n }]
@@ -116,7 +116,7 @@ describe.skipIf(process.platform === "win32")("an open file", () => {
       expect((yield* after(swap)).error).toMatch(REPLACED)
     }))
 
-  it.scoped("is told from a copy of the same size by its time of birth", () =>
+  it.effect("is told from a copy of the same size by its time of birth", () =>
     Effect.gen(function*() {
       report(() => ({ birthtimeNs: 2n }), () => ({ birthtimeNs: 1n }))
       expect((yield* after(swap, 0, 0)).error).toMatch(REPLACED)
@@ -125,7 +125,7 @@ describe.skipIf(process.platform === "win32")("an open file", () => {
   const otherNumber = ({ ino }: { ino: bigint }) => ({ ino: ino + 1n })
   const noLinks = () => ({ nlink: 0n })
 
-  it.scoped.each(
+  it.effect.each(
     [
       ["its number changes later", () => report(otherNumber)],
       ["its device changes later", () => report(({ dev }) => ({ dev: dev + 1n }))],

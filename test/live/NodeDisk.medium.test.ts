@@ -25,13 +25,13 @@ StorageContract.contract(
   )
 )
 
-const using = <A, E>(folder: string, use: (disk: Disk["Type"]) => Effect.Effect<A, E>) =>
+const using = <A, E>(folder: string, use: (disk: Disk["Service"]) => Effect.Effect<A, E>) =>
   Effect.provide(Effect.flatMap(Disk, use), NodeDisk.layer(folder))
 
 const isRoot = process.getuid?.() === 0
 
 describe("a folder on disk", () => {
-  it.scoped.skipIf(process.platform === "win32")(
+  it.effect.skipIf(process.platform === "win32")(
     "is private if it is new, unlike its parents",
     () =>
       Effect.gen(function*() {
@@ -51,14 +51,14 @@ describe("a folder on disk", () => {
       })
   )
 
-  it.scoped("is created if it does not exist, as are its parent folders", () =>
+  it.effect("is created if it does not exist, as are its parent folders", () =>
     Effect.gen(function*() {
       const folder = Path.join(yield* temporaryFolder, "a", "b", "c")
       const files = yield* using(folder, ({ list }) => list)
       assert.deepStrictEqual(files, [])
     }))
 
-  it.scoped("lists its files, but not its lock or subfolders", () =>
+  it.effect("lists its files, but not its lock or subfolders", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       yield* Effect.promise(() => FileSystem.mkdir(Path.join(folder, "lost+found")))
@@ -72,22 +72,22 @@ describe("a folder on disk", () => {
       assert.lengthOf(inside, 3)
     }))
 
-  it.scoped("completes a large write even if the writing fiber is interrupted", () =>
+  it.effect("completes a large write even if the writing fiber is interrupted", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const bytes = Uint8Array.from({ length: 5_000_000 }, (_, at) => at)
       yield* using(folder, (disk) =>
         Effect.gen(function*() {
           yield* disk.append("a", new Uint8Array(1))
-          const writer = yield* Effect.fork(disk.append("a", bytes))
-          yield* Effect.yieldNow()
+          const writer = yield* Effect.forkChild(disk.append("a", bytes))
+          yield* Effect.yieldNow
           yield* Fiber.interrupt(writer)
           assert.strictEqual(statSync(Path.join(folder, "a")).size, 1 + bytes.length)
           assert.deepStrictEqual((yield* disk.read("a")).subarray(1), bytes)
         }))
     }))
 
-  it.scoped("cannot be opened twice in a process, which gets a helpful message", () =>
+  it.effect("cannot be opened twice in a process, which gets a helpful message", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const storage = NodeDisk.layerStorage(folder, StorageContract.options)
@@ -98,7 +98,7 @@ describe("a folder on disk", () => {
       assert.include(error.message, "Close that node first")
     }))
 
-  it.scoped("cannot be a file", () =>
+  it.effect("cannot be a file", () =>
     Effect.gen(function*() {
       const file = Path.join(yield* temporaryFolder, "file")
       yield* Effect.promise(() => FileSystem.writeFile(file, "text"))
@@ -108,7 +108,7 @@ describe("a folder on disk", () => {
       assert.strictEqual(below.reason, "NotFolder")
     }))
 
-  it.scoped("that is removed causes an error at the next sync", () =>
+  it.effect("that is removed causes an error at the next sync", () =>
     Effect.gen(function*() {
       const folder = Path.join(yield* temporaryFolder, "n1")
       yield* using(folder, (disk) =>
@@ -121,7 +121,7 @@ describe("a folder on disk", () => {
         }))
     }))
 
-  it.scoped.skipIf(isRoot)(
+  it.effect.skipIf(isRoot)(
     "must be writable (skipped as root, who may write anywhere)",
     () =>
       Effect.gen(function*() {

@@ -42,7 +42,7 @@ export class RawLink {
   #lastId = 0
   #sequence = 0
 
-  constructor({ addresses, open }: ClientNetwork["Type"]) {
+  constructor({ addresses, open }: ClientNetwork["Service"]) {
     let closed!: (failure: LinkFailure) => void
     this.closed = new Promise((resolve) => closed = resolve)
     this.link = open(addresses[0]!, {

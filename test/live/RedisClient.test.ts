@@ -21,7 +21,7 @@ const oldRedis = Effect.acquireRelease(
   (server) => Effect.sync(() => server.close())
 )
 
-it.scopedLive("the program's client logs in to Redis 5, and rounds no integer", () =>
+it.live("the program's client logs in to Redis 5, and rounds no integer", () =>
   Effect.gen(function*() {
     const { port } = (yield* oldRedis).address() as Net.AddressInfo
     const address = { host: "127.0.0.1", port, credentials: { user: "default", password: "p" } }

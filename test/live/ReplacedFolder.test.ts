@@ -1,6 +1,7 @@
 /** Another folder takes the place of a data folder that is open. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Layer, Logger, Scope, TestClock } from "effect"
+import { Effect, Exit, Layer, Logger, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import * as FileSystem from "node:fs"
 import { dirname, join } from "node:path"
 import { onTestFinished, vi } from "vitest"
@@ -39,12 +40,9 @@ const opened = Effect.gen(function*() {
   const [folder, copy, old] = [join(root, "data/n1"), join(root, "copy"), join(root, "old")]
   const logged: Array<string> = []
   const scope = yield* Effect.acquireRelease(Scope.make(), Scope.close)
-  const logger = Logger.replace(
-    Logger.defaultLogger,
-    Logger.make((it) => logged.push(`${it.message}`))
-  )
+  const logger = Logger.layer([Logger.make((it) => logged.push(`${it.message}`))])
   const context = yield* Effect.provide(Layer.buildWithScope(NodeDisk.layer(folder), scope), logger)
-  const disk = yield* Effect.provide(Effect.zipRight(DataFolder.open(OPTIONS), Disk), context)
+  const disk = yield* Effect.provide(Effect.andThen(DataFolder.open(OPTIONS), Disk), context)
   yield* Effect.all([disk.append("a", BYTE), disk.append(SEGMENT, BYTE)])
   transfer(folder, copy)
   yield* disk.append(SEGMENT, BYTE)
@@ -65,7 +63,7 @@ const idleCheck = Effect.gen(function*() {
   return inspections.mock.calls.length - before
 })
 
-type Opened = Effect.Effect.Success<typeof opened>
+type Opened = Effect.Success<typeof opened>
 
 /** Each returns the path of the original's files. */
 const swaps = {
@@ -85,7 +83,7 @@ const swaps = {
 } satisfies Record<string, (opened: Opened) => string>
 
 describe.skipIf(process.platform === "win32")("a folder that is replaced", () => {
-  it.scoped.each(Object.entries(swaps))(
+  it.effect.each(Object.entries(swaps))(
     "by %s stays whole, and only the replacement is refused",
     ([, swap]) =>
       Effect.gen(function*() {
@@ -104,7 +102,7 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       })
   )
 
-  it.scoped.each(
+  it.effect.each(
     Object.entries<(made: Opened) => Effect.Effect<unknown, unknown>>({
       "a sync": ({ disk }) => Effect.flip(disk.sync(SEGMENT)),
       "a rename": ({ disk }) => Effect.flip(disk.rename("a", "b")),
@@ -121,13 +119,13 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       expect(filesOf(made.folder)).toEqual([SEGMENT, "a", "identity", "replaced"])
     }))
 
-  it.scoped("is looked for without a blocking call, which a hung disk would never end", () =>
+  it.effect("is looked for without a blocking call, which a hung disk would never end", () =>
     Effect.gen(function*() {
       yield* opened
       expect(yield* idleCheck).toBe(0)
     }))
 
-  it.scoped("passes its mark on to a folder that replaces it in turn", () =>
+  it.effect("passes its mark on to a folder that replaces it in turn", () =>
     Effect.gen(function*() {
       const made = yield* opened
       swaps["an empty folder"](made)
@@ -140,7 +138,7 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
 
   const marked = Effect.tap(opened, (made) => (swaps["a copy"](made), made.close))
 
-  it.scoped.each([["moved", renameSync], ["copied", undefined]] as const)(
+  it.effect.each([["moved", renameSync], ["copied", undefined]] as const)(
     "loses its mark when the original's files are %s back",
     ([, how]) =>
       Effect.gen(function*() {
@@ -151,7 +149,7 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       })
   )
 
-  it.scoped("keeps its mark in a copy, and with other entries, until the mark is deleted", () =>
+  it.effect("keeps its mark in a copy, and with other entries, until the mark is deleted", () =>
     Effect.gen(function*() {
       const { copy, folder } = yield* marked
       transfer(folder, copy)
@@ -163,7 +161,7 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       expect(yield* start(copy)).toBe("starts")
     }))
 
-  it.scoped("is marked if its files were moved to another disk, which deletes them", () =>
+  it.effect("is marked if its files were moved to another disk, which deletes them", () =>
     Effect.gen(function*() {
       const { disk, folder } = yield* opened
       for (const file of filesOf(folder)) FileSystem.rmSync(join(folder, file))
@@ -171,7 +169,7 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       expect(filesOf(folder)).toEqual(["replaced"])
     }))
 
-  it.scoped("says so if it cannot be marked", () =>
+  it.effect("says so if it cannot be marked", () =>
     Effect.gen(function*() {
       const made = yield* opened
       mkdirSync(join(made.copy, "replaced"))
@@ -180,7 +178,7 @@ describe.skipIf(process.platform === "win32")("a folder that is replaced", () =>
       expect(made.logged).toEqual([expect.stringMatching(/stop the service, because nothing/)])
     }))
 
-  it.scoped("by nothing stays in use, and gets no mark", () =>
+  it.effect("by nothing stays in use, and gets no mark", () =>
     Effect.gen(function*() {
       const { close, disk, folder, logged, old } = yield* opened
       renameSync(folder, old)

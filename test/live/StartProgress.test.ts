@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Layer, Logger, TestClock } from "effect"
+import { Effect, Layer, Logger } from "effect"
+import { TestClock } from "effect/testing"
 import * as StartProgress from "../../src/live/StartProgress.js"
 import { Node } from "../../src/node/Node.js"
 
@@ -9,7 +10,7 @@ const starting = Effect.gen(function*() {
   const logger = Logger.make(({ logLevel, message }) => lines.push(`${logLevel.label} ${message}`))
   const attach = yield* Effect.provide(
     StartProgress.begin,
-    Logger.replace(Logger.defaultLogger, logger)
+    Logger.layer([logger])
   )
   const is = { leader: "n2" as string | undefined, appliedIndex: 0, leaderCommit: 0 }
   const snapshots: { incoming?: object } = {}
@@ -17,12 +18,12 @@ const starting = Effect.gen(function*() {
     status: () => is,
     state: () => ({ log: { last: 100 }, snapshots }),
     leaderCommit: () => is.leaderCommit
-  } as unknown as Node["Type"]
+  } as unknown as Node["Service"]
   return { is, lines, snapshots, opened: Effect.provideService(Layer.build(attach), Node, node) }
 })
 
 describe("a node that starts", () => {
-  it.scoped("logs its progress every 10 s, until it has caught up", () =>
+  it.effect("logs its progress every 10 s, until it has caught up", () =>
     Effect.gen(function*() {
       const { is, lines, opened, snapshots } = yield* starting
       yield* TestClock.adjust(StartProgress.INTERVAL_MILLIS - 1)
@@ -47,7 +48,7 @@ describe("a node that starts", () => {
       ])
     }))
 
-  it.scoped("has not caught up before the leader has reported its last entry", () =>
+  it.effect("has not caught up before the leader has reported its last entry", () =>
     Effect.gen(function*() {
       const { is, lines, opened } = yield* starting
       yield* opened
@@ -58,7 +59,7 @@ describe("a node that starts", () => {
       expect(lines).toEqual([expect.stringContaining("100 of 900")])
     }))
 
-  it.scoped("logs nothing if it is only a moment behind steady writes", () =>
+  it.effect("logs nothing if it is only a moment behind steady writes", () =>
     Effect.gen(function*() {
       const { is, lines, opened } = yield* starting
       yield* opened
@@ -69,7 +70,7 @@ describe("a node that starts", () => {
       expect(lines).toEqual([])
     }))
 
-  it.scoped("does not count the wait for its first leader", () =>
+  it.effect("does not count the wait for its first leader", () =>
     Effect.gen(function*() {
       const { is, lines, opened } = yield* starting
       is.leader = undefined

@@ -12,7 +12,7 @@ const make = Effect.gen(function*() {
 const later = Effect.sleep(20)
 
 describe("the alarm of a node", () => {
-  it.scopedLive("rings once, at the time that was set last", () =>
+  it.live("rings once, at the time that was set last", () =>
     Effect.gen(function*() {
       const { rung, set } = yield* make
       set(1)
@@ -26,7 +26,7 @@ describe("the alarm of a node", () => {
       assert.strictEqual(rung.count, 1)
     }))
 
-  it.scopedLive("does not ring at once if the time is too far away for a timer", () =>
+  it.live("does not ring at once if the time is too far away for a timer", () =>
     Effect.gen(function*() {
       const { rung, set } = yield* make
       set(2 ** 40)

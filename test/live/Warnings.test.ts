@@ -1,5 +1,6 @@
 import { assert, it } from "@effect/vitest"
-import { Effect, HashMap, Logger, Option, TestClock } from "effect"
+import { Effect, HashMap, Logger, Option } from "effect"
+import { TestClock } from "effect/testing"
 import * as Warnings from "../../src/live/Warnings.js"
 
 it.effect("a warning is repeated at most once per interval, with a count of the others", () => {
@@ -27,7 +28,7 @@ it.effect("a warning is repeated at most once per interval, with a count of the 
       "n2: lost (no count)",
       "n2: silent (2)"
     ])
-  }).pipe(Effect.provide(Logger.replace(Logger.defaultLogger, logger)))
+  }).pipe(Effect.provide(Logger.layer([logger])))
 })
 
 it.effect("a problem that an operator must solve is logged as an error", () => {
@@ -39,5 +40,5 @@ it.effect("a problem that an operator must solve is logged as an error", () => {
       yield* warn({ reason, peer: "n2", message: "" })
     }
     assert.deepStrictEqual(levels, ["WARN", "ERROR", "ERROR", "ERROR"])
-  }).pipe(Effect.provide(Logger.replace(Logger.defaultLogger, logger)))
+  }).pipe(Effect.provide(Logger.layer([logger])))
 })

@@ -80,7 +80,7 @@ describe.runIf(process.platform === "linux")("on Windows", () => {
     Effect.map(newFolder, (folder) => (options) => NodeDisk.layerStorage(folder, options))
   )
 
-  it.scoped("a folder has one holder at a time, in whichever case its path is written", () =>
+  it.effect("a folder has one holder at a time, in whichever case its path is written", () =>
     Effect.gen(function*() {
       const parent = yield* temporaryFolder
       const make = (name: string) => FileSystem.mkdirSync(`${parent}/${name}`, { recursive: true })!

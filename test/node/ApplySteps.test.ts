@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Clock, Effect, Logger, LogLevel } from "effect"
+import { Clock, Effect, References } from "effect"
 import type { Parts } from "../../src/node/ApplySteps.js"
 import { ApplySteps, WORK_BYTES_PER_MICRO } from "../../src/node/ApplySteps.js"
 import type { Event } from "../../src/raft/Event.js"
@@ -41,7 +41,7 @@ it("an entry holds reads until its last step", () => {
 })
 
 const clockAt = (millis: () => number) =>
-  Object.assign(Clock.make(), { unsafeCurrentTimeNanos: () => BigInt(1e6 * millis()) })
+  Object.assign(Clock.make(), { currentTimeNanosUnsafe: () => BigInt(1e6 * millis()) })
 
 it("each batch reports the time of its own steps as work", () => {
   let millis = 0
@@ -108,7 +108,7 @@ describe("a script without a verdict", () => {
   })
 })
 
-it.scoped("a stale read waits while its node loads a snapshot", () =>
+it.effect("a stale read waits while its node loads a snapshot", () =>
   Effect.gen(function*() {
     const limits = { ...defaultLimits, trailingEntries: 0 }
     const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 1, limits)
@@ -120,11 +120,11 @@ it.scoped("a stale read waits while its node loads a snapshot", () =>
     const store = cluster.store(behind)
     const unload = store.unload.bind(store)
     store.unload = () => {
-      cluster.readGate.unsafeClose()
+      cluster.readGate.closeUnsafe()
       unload()
     }
     cluster.hub.heal()
     yield* elapse(Effect.repeat(Effect.sleep(50), { until: () => store.isChanging }))
-    yield* Effect.fork(Effect.delay(cluster.readGate.open, 100))
+    yield* Effect.forkChild(Effect.delay(cluster.readGate.open, 100))
     expect(yield* elapse(cluster.read(behind, "k", "stale"))).toBe("v")
-  }).pipe(Logger.withMinimumLogLevel(LogLevel.None)))
+  }).pipe(Effect.provideService(References.MinimumLogLevel, "None")))

@@ -5,7 +5,7 @@ import type * as Raft from "../../src/raft/Raft.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse, set } from "./TestCluster.js"
 
-it.scoped("a node whose core breaks an invariant stops before it stores or sends anything", () =>
+it.effect("a node whose core breaks an invariant stops before it stores or sends anything", () =>
   Effect.gen(function*() {
     let isFaulty = false
     const step: typeof Raft.step = (state, event) =>
@@ -29,4 +29,4 @@ it.scoped("a node whose core breaks an invariant stops before it stores or sends
     yield* cluster.start(leader)
     assert.strictEqual(yield* elapse(cluster.read(other, "key")), "good")
     assert.strictEqual(yield* elapse(cluster.read(leader, "key")), "good")
-  }).pipe(Effect.provide(Logger.remove(Logger.defaultLogger))))
+  }).pipe(Effect.provide(Logger.layer([]))))

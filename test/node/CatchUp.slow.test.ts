@@ -3,7 +3,8 @@
  * writes, and each wait for a read of the disk takes a whole turn.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, TestClock } from "effect"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import type { Limits } from "../../src/raft/State.js"
 import { defaultLimits } from "../../src/raft/State.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
@@ -39,7 +40,7 @@ const make = (changes: Partial<Limits> = {}) =>
     let turns = 0
     const turn = (millis = TURN_MILLIS) =>
       Effect.gen(function*() {
-        yield* Effect.fork(cluster.write(leader, set(`k${turns++ % KEYS}`, VALUE)))
+        yield* Effect.forkChild(cluster.write(leader, set(`k${turns++ % KEYS}`, VALUE)))
         yield* cluster.readGate.release
         yield* TestClock.adjust(millis)
       })
@@ -61,7 +62,7 @@ const make = (changes: Partial<Limits> = {}) =>
   })
 
 describe("under writes, a follower", () => {
-  it.scoped("catches up by one snapshot before the store is overwritten", () =>
+  it.effect("catches up by one snapshot before the store is overwritten", () =>
     Effect.gen(function*() {
       const { caughtUp, cluster, late } = yield* make()
       yield* cluster.start(late)
@@ -69,7 +70,7 @@ describe("under writes, a follower", () => {
       assert.strictEqual(cluster.meters(late).snapshotsReceived, 1)
     }))
 
-  it.scoped("catches up by the log from the disk", () =>
+  it.effect("catches up by the log from the disk", () =>
     Effect.gen(function*() {
       const { caughtUp, cluster, late } = yield* make({ snapshotBytes: Infinity, tailBytes: 1_000 })
       yield* cluster.start(late)
@@ -77,7 +78,7 @@ describe("under writes, a follower", () => {
       assert.strictEqual(cluster.meters(late).snapshotsReceived, 0)
     }))
 
-  it.scoped("finishes its transfer after a newer snapshot, and then the old file goes", () =>
+  it.effect("finishes its transfer after a newer snapshot, and then the old file goes", () =>
     Effect.gen(function*() {
       const { caughtUp, cluster, late, leader, snapshots, until } = yield* make()
       const stream = () => cluster.state(leader).progress[late]!.stream
@@ -92,7 +93,7 @@ describe("under writes, a follower", () => {
       assert.lengthOf(snapshots(), 1)
     }))
 
-  it.scoped("that is too slow is reported with both rates, until it has caught up", () =>
+  it.effect("that is too slow is reported with both rates, until it has caught up", () =>
     Effect.gen(function*() {
       const { cluster, late, leader, until } = yield* make({
         windowsBytes: 1,

@@ -4,7 +4,8 @@
  * find the state after one of the calls of `persist`, and not lose any call that has returned.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Either, FastCheck as fc } from "effect"
+import { Result } from "effect"
+import * as fc from "fast-check"
 import type { Persist } from "../../src/raft/Action.js"
 import type { Recovered } from "../../src/service/Storage.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
@@ -82,14 +83,14 @@ const live = (
     let state: State = { entries, hardState }
     for (const drafts of calls) {
       const { after, writes } = finish(drafts, state)
-      if (Either.isLeft(persist(writes))) return [state, after]
+      if (Result.isFailure(persist(writes))) return [state, after]
       state = after
     }
     return [state]
   }, given)
   disk.fault = () => undefined
-  if (Either.isRight(outcome)) return outcome.right
-  assert.strictEqual(outcome.left.reason, "Failed", outcome.left.message)
+  if (Result.isSuccess(outcome)) return outcome.success
+  assert.strictEqual(outcome.failure.reason, "Failed", outcome.failure.message)
   return possible
 }
 

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Fiber, TestClock } from "effect"
+import { Clock, Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
 import * as Command from "../../src/contract/Command.js"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import type { WriteOutcome } from "../../src/node/Node.js"
@@ -35,7 +36,7 @@ const make = (ids: ReadonlyArray<string>) =>
   })
 
 describe("a key lives at least its TTL from when its command was sent", () => {
-  it.scoped("a millisecond after another write", () =>
+  it.effect("a millisecond after another write", () =>
     Effect.gen(function*() {
       const { cluster, leader } = yield* make(["n1"])
       yield* cluster.write(leader, TestCluster.set("a", "2"))
@@ -44,28 +45,28 @@ describe("a key lives at least its TTL from when its command was sent", () => {
       assert.strictEqual(expiryOf(yield* cluster.write(leader, lock)), sentAt + TTL_MILLIS)
     }))
 
-  it.scoped("while an earlier write waits for a majority", () =>
+  it.effect("while an earlier write waits for a majority", () =>
     Effect.gen(function*() {
       const { cluster, leader } = yield* make(IDS)
       cluster.hub.isolate(leader)
-      yield* Effect.fork(cluster.write(leader, TestCluster.set("a", "2")))
+      yield* Effect.forkChild(cluster.write(leader, TestCluster.set("a", "2")))
       yield* TestClock.adjust(100)
       const sentAt = yield* Clock.currentTimeMillis
-      const locking = yield* Effect.fork(cluster.write(leader, lock))
+      const locking = yield* Effect.forkChild(cluster.write(leader, lock))
       yield* TestClock.adjust(10)
       cluster.hub.heal()
       assert.isAtLeast(expiryOf(yield* elapse(Fiber.join(locking))), sentAt + TTL_MILLIS)
     }))
 
-  it.scoped("if the forwarded command is lost, and its node then becomes the leader", () =>
+  it.effect("if the forwarded command is lost, and its node then becomes the leader", () =>
     Effect.gen(function*() {
       const { cluster, followers: [next], leader } = yield* make(IDS)
       yield* TestClock.adjust(1_000)
       cluster.hub.cut(next!, leader)
       const sentAt = yield* Clock.currentTimeMillis
-      const locking = yield* Effect.fork(cluster.write(next!, lock))
+      const locking = yield* Effect.forkChild(cluster.write(next!, lock))
       yield* TestClock.adjust(10)
-      yield* Effect.fork(cluster.transfer(leader, next))
+      yield* Effect.forkChild(cluster.transfer(leader, next))
       assert.isAtLeast(expiryOf(yield* elapse(Fiber.join(locking))), sentAt + TTL_MILLIS)
       assert.strictEqual(cluster.status(next!).role, "Leader")
     }))

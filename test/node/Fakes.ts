@@ -8,7 +8,7 @@ const unused = (): never => {
   throw new Error("the test has not given its node this member")
 }
 
-export const fakeNode = (overrides: Partial<Node["Type"]>): Node["Type"] => ({
+export const fakeNode = (overrides: Partial<Node["Service"]>): Node["Service"] => ({
   write: unused,
   hold: unused,
   endHold: unused,

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, TestClock } from "effect"
+import { Clock, Effect, Fiber } from "effect"
 import type { CorePort } from "../../src/node/CorePort.js"
 import type { TransferOutcome } from "../../src/node/Node.js"
 import * as NodeProgram from "../../src/node/NodeProgram.js"
@@ -13,20 +13,20 @@ import { elapse, increment, told } from "./TestCluster.js"
 
 const three = TestCluster.make(["n1", "n2", "n3"], 7)
 
-type Cluster = Effect.Effect.Success<typeof three>
+type Cluster = Effect.Success<typeof three>
 
 const others = (cluster: Cluster, id: string) => cluster.ids.filter((each) => each !== id)
 
 /** Sends one increment to each of these nodes, all at the same time. */
 const increments = (cluster: Cluster, ids: ReadonlyArray<string>) =>
-  Effect.fork(Effect.forEach(ids, (id) => cluster.write(id, increment("n")), {
+  Effect.forkChild(Effect.forEach(ids, (id) => cluster.write(id, increment("n")), {
     concurrency: "unbounded"
   }))
 
-const currentMillis = Effect.map(TestClock.currentTimeMillis, Number)
+const currentMillis = Effect.map(Clock.currentTimeMillis, Number)
 
 describe.concurrent("leadership of three nodes", () => {
-  it.scoped("is transferred to the given node, whichever node receives the request", () =>
+  it.effect("is transferred to the given node, whichever node receives the request", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const first = yield* elapse(cluster.leader)
@@ -40,7 +40,7 @@ describe.concurrent("leadership of three nodes", () => {
       }
     }))
 
-  it.scoped("is transferred to a node that the leader chooses if none is given", () =>
+  it.effect("is transferred to a node that the leader chooses if none is given", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const first = yield* elapse(cluster.leader)
@@ -50,7 +50,7 @@ describe.concurrent("leadership of three nodes", () => {
       assert.notStrictEqual(second, first)
     }))
 
-  it.scoped("is not transferred to an unknown or unreachable node or to the leader itself", () =>
+  it.effect("is not transferred to an unknown or unreachable node or to the leader itself", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -68,13 +68,13 @@ describe.concurrent("leadership of three nodes", () => {
       assert.strictEqual(told(yield* elapse(cluster.write(leader, increment("n")))), "1")
     }))
 
-  it.scoped("is transferred under load without losing, repeating or refusing a write", () =>
+  it.effect("is transferred under load without losing, repeating or refusing a write", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const first = yield* elapse(cluster.leader)
       const asked = Array.from({ length: 60 }, (_, i) => cluster.ids[i % 3]!)
       const before = yield* increments(cluster, asked)
-      const transfer = yield* Effect.fork(cluster.transfer(first, undefined))
+      const transfer = yield* Effect.forkChild(cluster.transfer(first, undefined))
       const during = yield* increments(cluster, asked)
       yield* elapse(Fiber.join(transfer))
       const outcomes = [
@@ -85,14 +85,14 @@ describe.concurrent("leadership of three nodes", () => {
       assert.deepStrictEqual(numbered, Array.from({ length: 120 }, (_, i) => i + 1))
     }))
 
-  it.scoped("is transferred by a leader that shuts down, which answers its pending writes", () =>
+  it.effect("is transferred by a leader that shuts down, which answers its pending writes", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
       const [here] = others(cluster, leader)
       const { term } = cluster.status(here!)
       const asked = yield* increments(cluster, [leader, leader, leader])
-      yield* Effect.repeat(Effect.yieldNow(), {
+      yield* Effect.repeat(Effect.yieldNow, {
         until: () => cluster.status(leader).pendingWrites === 3
       })
       const startedAt = yield* currentMillis
@@ -107,7 +107,7 @@ describe.concurrent("leadership of three nodes", () => {
       assert.strictEqual(cluster.status(here!).term, term + 1)
     }))
 
-  it.scoped("delays the shutdown of an isolated leader by at most the grace period", () =>
+  it.effect("delays the shutdown of an isolated leader by at most the grace period", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)

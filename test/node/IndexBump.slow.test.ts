@@ -3,7 +3,8 @@
  * token of the old cluster, whichever entries that folder lacks.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Logger, LogLevel, TestClock } from "effect"
+import { Effect, Exit, References } from "effect"
+import { TestClock } from "effect/testing"
 import * as Command from "../../src/contract/Command.js"
 import * as IndexBump from "../../src/node/IndexBump.js"
 import * as NewCluster from "../../src/node/log/NewCluster.js"
@@ -14,7 +15,7 @@ import { elapse, increment, told } from "./TestCluster.js"
 
 const NOW_MILLIS = Date.UTC(2030, 0, 1)
 
-type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
+type Cluster = Effect.Success<ReturnType<typeof TestCluster.make>>
 
 let leases = 0
 
@@ -81,14 +82,14 @@ const firstLeaseOn = (folder: MemoryDisk.MemoryDisk) =>
     return yield* takeLease(cluster, "n1")
   }))
 
-type Numbers = Effect.Effect.Success<ReturnType<typeof takeLease>>
+type Numbers = Effect.Success<ReturnType<typeof takeLease>>
 
 const assertAbove = (later: Numbers, earlier: Numbers): void => {
   assert.isAbove(later.token, earlier.token)
   assert.isAbove(later.revision, earlier.revision)
 }
 
-const quietly = Logger.withMinimumLogLevel(LogLevel.None)
+const quietly = Effect.provideService(References.MinimumLogLevel, "None")
 
 describe("a recovered cluster", () => {
   for (const hasSnapshot of [false, true]) {
@@ -110,7 +111,7 @@ describe("a recovered cluster", () => {
           Command.words("eval", `redis.call("incr", "count") for _ = 1, ${times} do end`, "0")
         )
       for (const _ of [1, 2]) yield* elapse(cluster.write("n1", counting("1e6")))
-      yield* Effect.fork(cluster.write("n1", counting("math.huge")))
+      yield* Effect.forkChild(cluster.write("n1", counting("math.huge")))
       yield* elapse(
         Effect.repeat(Effect.sleep(50), { until: () => cluster.status("n1").busy !== undefined })
       )

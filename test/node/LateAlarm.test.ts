@@ -1,9 +1,10 @@
 import { expect, it } from "@effect/vitest"
-import { Effect, TestClock } from "effect"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import * as Ticker from "../../src/node/Ticker.js"
 import * as TestCluster from "./TestCluster.js"
 
-it.scoped("only a leader whose alarm is late takes its turn before the sockets are read", () =>
+it.effect("only a leader whose alarm is late takes its turn before the sockets are read", () =>
   Effect.gen(function*() {
     const rings: Array<() => void> = []
     let isBlocked = false

@@ -1,6 +1,7 @@
 /** How far the log of a node grows after a flush. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, TestClock } from "effect"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import * as Command from "../../src/contract/Command.js"
 import { LARGE_BYTES } from "../../src/kv/store/Drops.js"
 import { HOLD_MILLIS } from "../../src/node/SnapshotHold.js"
@@ -19,7 +20,7 @@ const limits = {
 
 const rarelyAwake = { electionTimeoutMillis: 30_000, heartbeatMillis: 10_000 }
 
-type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
+type Cluster = Effect.Success<ReturnType<typeof TestCluster.make>>
 
 const call = (...words: Array<string>) => Command.encodeCall(Command.words(...words))
 
@@ -41,7 +42,7 @@ describe("after a FLUSHALL of 30 KB, a node", () => {
     return { cluster, isCovered: () => cluster.status("n1").snapshotIndex >= appliedIndex }
   })
 
-  it.scoped("takes no snapshot until the log has three times that size, also after a restart", () =>
+  it.effect("takes no snapshot until the log has three times that size, also after a restart", () =>
     Effect.gen(function*() {
       const { cluster, isCovered } = yield* flushed
       yield* elapse(cluster.stop("n1"))
@@ -52,7 +53,7 @@ describe("after a FLUSHALL of 30 KB, a node", () => {
       expect(isCovered()).toBe(true)
     }))
 
-  it.scoped("takes none for ten minutes", () =>
+  it.effect("takes none for ten minutes", () =>
     Effect.gen(function*() {
       const { isCovered } = yield* flushed
       yield* TestClock.adjust(0.9 * HOLD_MILLIS)
@@ -62,7 +63,7 @@ describe("after a FLUSHALL of 30 KB, a node", () => {
     }))
 })
 
-it.scoped("the flush of a database does not use up the log that another one needs", () =>
+it.effect("the flush of a database does not use up the log that another one needs", () =>
   Effect.gen(function*() {
     const cluster = yield* TestCluster.make(["n1"], 3, limits)
     yield* fill(cluster, "n1", 30)
@@ -97,7 +98,7 @@ describe("a follower postpones no snapshot for a flush that the leader's snapsho
       expect(cluster.status(follower).snapshotIndex).toBeGreaterThan(installed)
     })
 
-  it.scoped("if it has applied the flush just before a script that it abandons", () =>
+  it.effect("if it has applied the flush just before a script that it abandons", () =>
     catchUp((cluster, leader, follower) =>
       Effect.gen(function*() {
         const batch = [call("flushall"), call("eval", "while true do end", "0")]
@@ -108,7 +109,7 @@ describe("a follower postpones no snapshot for a flush that the leader's snapsho
       })
     ))
 
-  it.scoped("if that snapshot is much smaller than its old data", () =>
+  it.effect("if that snapshot is much smaller than its old data", () =>
     catchUp((cluster, leader, follower) =>
       Effect.gen(function*() {
         cluster.hub.isolate(follower)

@@ -7,7 +7,7 @@ import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse, increment, told, until } from "./TestCluster.js"
 
-type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
+type Cluster = Effect.Success<ReturnType<typeof TestCluster.make>>
 
 const tailBytes = 500
 /** More than ten tails. */
@@ -39,7 +39,7 @@ const test = (
 ) => {
   const logged: Array<string> = []
   const logger = Logger.make(({ message }) => void logged.push(String(message)))
-  it.scoped(title, () =>
+  it.effect(title, () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 3, {
         ...defaultLimits,
@@ -48,7 +48,7 @@ const test = (
       const leader = yield* elapse(cluster.leader)
       yield* elapse(cluster.write(leader, increment("warm")))
       yield* body(cluster, leader, cluster.ids.find((id) => id !== leader)!, logged)
-    }).pipe(Effect.provide(Logger.replace(Logger.defaultLogger, logger))))
+    }).pipe(Effect.provide(Logger.layer([logger]))))
 }
 
 describe("a follower that was away", () => {
@@ -85,10 +85,10 @@ describe("ten tails of writes behind a long script", () => {
   const pileUp = (cluster: Cluster, leader: string) =>
     Effect.gen(function*() {
       const script = call("eval", "redis.call('incr', 'n') while true do end", "0")
-      yield* Effect.fork(cluster.write(leader, script))
+      yield* Effect.forkChild(cluster.write(leader, script))
       yield* until(() => cluster.store(leader).trials.current !== undefined)
       const wanted = cluster.state(leader).log.last + WRITES
-      const writes = yield* Effect.fork(count(cluster, leader))
+      const writes = yield* Effect.forkChild(count(cluster, leader))
       yield* elapse(Effect.sleep(2 * WRITES))
       yield* until(() => cluster.ids.every((id) => cluster.state(id).commit >= wanted))
       for (const { applied, log } of cluster.ids.map(cluster.state)) {

@@ -14,7 +14,7 @@ const start = Effect.gen(function*() {
 })
 
 describe("a node", () => {
-  it.scoped("counts each new leader once", () =>
+  it.effect("counts each new leader once", () =>
     Effect.gen(function*() {
       const { cluster, followers, leader } = yield* start
       const before = IDS.map((id) => cluster.meters(id).leaderChanges)
@@ -23,7 +23,7 @@ describe("a node", () => {
       expect(IDS.map((id) => cluster.meters(id).leaderChanges)).toEqual(before.map((n) => n + 1))
     }))
 
-  it.scoped("times a slow sync, and the write that waits for it", () =>
+  it.effect("times a slow sync, and the write that waits for it", () =>
     Effect.gen(function*() {
       const { cluster, leader } = yield* start
       const { commits, syncs } = cluster.meters(leader)
@@ -39,7 +39,7 @@ describe("a node", () => {
       }
     }))
 
-  it.scoped("counts a write whose outcome is unknown once, and does not time it", () =>
+  it.effect("counts a write whose outcome is unknown once, and does not time it", () =>
     Effect.gen(function*() {
       const { cluster, followers, leader } = yield* start
       for (const id of followers) yield* cluster.gate(id).close

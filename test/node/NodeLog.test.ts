@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Logger, LogLevel } from "effect"
+import { Effect, Logger, References } from "effect"
 import { NodeLog } from "../../src/node/NodeLog.js"
 import type { Configuration } from "../../src/raft/Configuration.js"
 import * as Configurations from "../../src/raft/Configuration.js"
@@ -14,8 +14,8 @@ const linesOf = (...notes: ReadonlyArray<Note>) =>
     const logger = Logger.make(({ message }) => void lines.push(String(message)))
     const log = new NodeLog()
     yield* Effect.forEach(notes, (note) => log.report(follower(), note)).pipe(
-      Effect.provide(Logger.replace(Logger.defaultLogger, logger)),
-      Logger.withMinimumLogLevel(LogLevel.Info)
+      Effect.provide(Logger.layer([logger])),
+      Effect.provideService(References.MinimumLogLevel, "Info")
     )
     return lines
   })

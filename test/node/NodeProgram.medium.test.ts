@@ -6,7 +6,7 @@ import { elapse, increment, set, told } from "./TestCluster.js"
 
 const three = TestCluster.make(["n1", "n2", "n3"], 7)
 
-type Cluster = Effect.Effect.Success<typeof three>
+type Cluster = Effect.Success<typeof three>
 
 const others = (cluster: Cluster, id: string) => cluster.ids.filter((each) => each !== id)
 
@@ -19,7 +19,7 @@ const agree = (cluster: Cluster) =>
   })
 
 describe.concurrent("three nodes", () => {
-  it.scoped("elect a leader, and each node reads what any node has written", () =>
+  it.effect("elect a leader, and each node reads what any node has written", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       yield* elapse(cluster.leader)
@@ -32,7 +32,7 @@ describe.concurrent("three nodes", () => {
       yield* agree(cluster)
     }))
 
-  it.scoped("keep the order of writes from one node", () =>
+  it.effect("keep the order of writes from one node", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -44,14 +44,14 @@ describe.concurrent("three nodes", () => {
       assert.deepStrictEqual(outcomes.map(told), outcomes.map((_, i) => String(i + 1)))
     }))
 
-  it.scoped("continue without a leader that is cut off, which serves no stale reads", () =>
+  it.effect("continue without a leader that is cut off, which serves no stale reads", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const old = yield* elapse(cluster.leader)
       yield* elapse(cluster.write(old, set("x", "before")))
       cluster.hub.isolate(old)
-      const stale = yield* Effect.fork(cluster.read(old, "x"))
-      const hanging = yield* Effect.fork(cluster.write(old, set("y", "from the old leader")))
+      const stale = yield* Effect.forkChild(cluster.read(old, "x"))
+      const hanging = yield* Effect.forkChild(cluster.write(old, set("y", "from the old leader")))
       const [here] = others(cluster, old)
       assert.strictEqual(told(yield* elapse(cluster.write(here!, set("x", "after")))), "Ok")
       assert.strictEqual(yield* elapse(Fiber.join(stale)), "NoLeader")
@@ -61,19 +61,19 @@ describe.concurrent("three nodes", () => {
       yield* agree(cluster)
     }))
 
-  it.scoped("complete a write once if its leader was cut off for a short time", () =>
+  it.effect("complete a write once if its leader was cut off for a short time", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const old = yield* elapse(cluster.leader)
       cluster.hub.isolate(old)
-      const fiber = yield* Effect.fork(cluster.write(old, increment("n")))
+      const fiber = yield* Effect.forkChild(cluster.write(old, increment("n")))
       yield* elapse(Effect.sleep(1_500))
       cluster.hub.heal()
       assert.strictEqual(told(yield* elapse(Fiber.join(fiber))), "1")
       assert.strictEqual(yield* elapse(cluster.read(old, "n")), "1")
     }))
 
-  it.scoped("keep all data when all of them restart", () =>
+  it.effect("keep all data when all of them restart", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       yield* elapse(cluster.leader)
@@ -85,7 +85,7 @@ describe.concurrent("three nodes", () => {
       yield* agree(cluster)
     }))
 
-  it.scoped("keep all acknowledged writes when all of them lose power", () =>
+  it.effect("keep all acknowledged writes when all of them lose power", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       yield* elapse(cluster.leader)
@@ -96,7 +96,7 @@ describe.concurrent("three nodes", () => {
       assert.strictEqual(yield* elapse(cluster.read("n1", "n")), "5")
     }))
 
-  it.scoped("apply each write once if messages are lost, repeated, delayed and reordered", () =>
+  it.effect("apply each write once if messages are lost, repeated, delayed and reordered", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       yield* elapse(cluster.leader)
@@ -120,7 +120,7 @@ describe.concurrent("three nodes", () => {
       yield* agree(cluster)
     }))
 
-  it.scoped("refuse requests without a majority, and do not apply them later", () =>
+  it.effect("refuse requests without a majority, and do not apply them later", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -137,7 +137,7 @@ describe.concurrent("three nodes", () => {
 })
 
 describe.concurrent("a node", () => {
-  it.scoped("is the leader at once if it is the only member", () =>
+  it.effect("is the leader at once if it is the only member", () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1"], 1)
       yield* TestCluster.elapse(cluster.leader)
@@ -145,7 +145,7 @@ describe.concurrent("a node", () => {
       assert.strictEqual(yield* elapse(cluster.read("n1", "n")), "1")
     }))
 
-  it.scoped("reports for how long its disk has stalled", () =>
+  it.effect("reports for how long its disk has stalled", () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1"], 1)
       yield* elapse(cluster.write("n1", increment("n")))
@@ -159,7 +159,7 @@ describe.concurrent("a node", () => {
       assert.strictEqual(cluster.status("n1").diskWaitMillis, 0)
     }))
 
-  it.scoped("that is removed while its disk stalls answers pending requests, then stops", () =>
+  it.effect("that is removed while its disk stalls answers pending requests, then stops", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -168,15 +168,15 @@ describe.concurrent("a node", () => {
       const gate = cluster.gate(leader)
       yield* Effect.addFinalizer(() => gate.open)
       yield* gate.close
-      const removal = yield* Effect.fork(cluster.changeMembers(leader, { remove: [leader] }))
-      const write = yield* Effect.fork(cluster.write(leader, increment("n")))
+      const removal = yield* Effect.forkChild(cluster.changeMembers(leader, { remove: [leader] }))
+      const write = yield* Effect.forkChild(cluster.write(leader, increment("n")))
       assert.strictEqual(told(yield* elapse(Fiber.join(write))), "Stopping")
       assert.strictEqual((yield* elapse(Fiber.join(removal)))._tag, "UnknownOutcome")
       yield* gate.open
       assert.strictEqual((yield* elapse(Effect.flip(cluster.stopped(leader))))._tag, "Removed")
     }))
 
-  it.scoped("whose disk fails stops and answers pending requests, and the others continue", () =>
+  it.effect("whose disk fails stops and answers pending requests, and the others continue", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)

@@ -6,7 +6,7 @@ const snapshot = { id: { term: 1, index: 4 }, sizeBytes: 100 } as never
 const storage = { snapshots: { read: () => Effect.succeed(new Uint8Array(10)) } } as never
 
 describe("the snapshot worker", () => {
-  it.scoped("drops a follower's queued chunks when the leader goes back to an earlier one", () =>
+  it.effect("drops a follower's queued chunks when the leader goes back to an earlier one", () =>
     Effect.gen(function*() {
       const sent = yield* Queue.unbounded<string>()
       const worker = yield* SnapshotWorker.make(storage, {} as never, {} as never, (result) => {

@@ -3,7 +3,7 @@
  * with a full disk.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Logger, LogLevel } from "effect"
+import { Clock, Effect, Logger } from "effect"
 import * as States from "../../src/raft/State.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
 import * as Garbage from "../Garbage.js"
@@ -20,7 +20,7 @@ const often = {
 
 const three = TestCluster.make(["n1", "n2", "n3"], 11, often)
 
-type Cluster = Effect.Effect.Success<typeof three>
+type Cluster = Effect.Success<typeof three>
 
 const count = (cluster: Cluster, id: string, times: number) =>
   Effect.gen(function*() {
@@ -38,7 +38,7 @@ const entryOf = (cluster: Cluster, id: string, index: number) => {
 }
 
 describe.concurrent("a node", () => {
-  it.scoped("takes a snapshot on request, but no new one if nothing was applied since", () =>
+  it.effect("takes a snapshot on request, but no new one if nothing was applied since", () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1"], 3)
       yield* elapse(cluster.leader)
@@ -54,7 +54,7 @@ describe.concurrent("a node", () => {
       assert.lengthOf(filesOf(cluster, "n1"), 1)
     }))
 
-  it.scoped("starts from its snapshot, and does not repeat writes that it covers", () =>
+  it.effect("starts from its snapshot, and does not repeat writes that it covers", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -70,7 +70,7 @@ describe.concurrent("a node", () => {
       assert.strictEqual(told(yield* elapse(cluster.write("n1", increment("n")))), "26")
     }))
 
-  it.scoped("frees the memory of recovered entries after they are compacted", () =>
+  it.effect("frees the memory of recovered entries after they are compacted", () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1"], 3, often)
       yield* elapse(cluster.leader)
@@ -86,7 +86,7 @@ describe.concurrent("a node", () => {
       assert.isUndefined(yield* Effect.promise(() => Garbage.aliveAfterCollection(found)))
     }))
 
-  it.scoped("whose missing entries were compacted installs the leader's snapshot", () =>
+  it.effect("whose missing entries were compacted installs the leader's snapshot", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -100,7 +100,7 @@ describe.concurrent("a node", () => {
       assert.strictEqual(cluster.digest(away), cluster.digest(leader))
     }))
 
-  it.scoped("reports an unknown outcome for a write that an installed snapshot covers", () =>
+  it.effect("reports an unknown outcome for a write that an installed snapshot covers", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -108,7 +108,7 @@ describe.concurrent("a node", () => {
       // The node receives nothing, but the writes that it forwards still arrive.
       cluster.hub.cut(leader, one!)
       cluster.hub.cut(other!, one!)
-      const asking = yield* Effect.fork(cluster.write(one!, increment("n")))
+      const asking = yield* Effect.forkChild(cluster.write(one!, increment("n")))
       yield* elapse(Effect.sleep(100))
       yield* count(cluster, leader, 40)
       cluster.hub.heal()
@@ -118,7 +118,7 @@ describe.concurrent("a node", () => {
       if (told(outcome) === "NoLeader") assert.strictEqual(n, "40")
     }))
 
-  it.scoped("continues if its disk has no space for a snapshot, and takes one later", () =>
+  it.effect("continues if its disk has no space for a snapshot, and takes one later", () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1"], 5, often)
       yield* elapse(cluster.leader)
@@ -134,11 +134,11 @@ describe.concurrent("a node", () => {
       assert.strictEqual(told(yield* elapse(cluster.write("n1", increment("n")))), "16")
     }))
 
-  it.scoped("without disk space for the leader's snapshot retries with growing delays", () =>
+  it.effect("without disk space for the leader's snapshot retries with growing delays", () =>
     Effect.gen(function*() {
       const warnings: Array<string> = []
       const listen = Logger.make<unknown, void>(({ logLevel, message }) => {
-        if (logLevel === LogLevel.Warning) warnings.push(String(message))
+        if (logLevel === "Warn") warnings.push(String(message))
       })
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -151,7 +151,7 @@ describe.concurrent("a node", () => {
         if (operation !== "append" || file !== "received.partial") return undefined
         return ++writes % 3 === 0 ? "NoSpace" : undefined
       }
-      yield* Effect.provide(cluster.start(away), Logger.replace(Logger.defaultLogger, listen))
+      yield* Effect.provide(cluster.start(away), Logger.layer([listen]))
       yield* elapse(Effect.sleep(5_000))
       for (const warning of warnings) assert.match(warning, /^could not store .* no space is left/)
       // The delays are one election timeout, two, four and so on.
@@ -163,7 +163,7 @@ describe.concurrent("a node", () => {
       assert.strictEqual(yield* elapse(cluster.read(away, "n")), "40")
     }))
 
-  it.scoped("reports a requested snapshot that cannot be written", () =>
+  it.effect("reports a requested snapshot that cannot be written", () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1"], 3)
       yield* elapse(cluster.leader)

@@ -2,18 +2,8 @@
  * A cluster of complete nodes with a network and disks in memory, and with the test's clock. Only
  * the outermost layers differ from production.
  */
-import {
-  Context,
-  Effect,
-  Exit,
-  Fiber,
-  FiberSet,
-  Layer,
-  Option,
-  Random,
-  Scope,
-  TestClock
-} from "effect"
+import { Context, Effect, Exit, Fiber, FiberSet, Latch, Layer, Option, Random, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import * as LocalStore from "../../src/access/node/LocalStore.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
@@ -48,13 +38,13 @@ const PATIENCE_STEPS = 400
 export const elapse = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.gen(function*() {
     yield* Effect.promise(turn)
-    const fiber = yield* Effect.fork(effect)
+    const fiber = yield* Effect.forkChild(effect)
     for (let step = 0; step < PATIENCE_STEPS; step++) {
       if (Option.isSome(yield* Fiber.poll(fiber))) break
       yield* TestClock.adjust(STEP_MILLIS)
     }
     if (Option.isNone(yield* Fiber.poll(fiber))) {
-      return yield* Effect.dieMessage("did not finish in time")
+      return yield* Effect.die(new Error("did not finish in time"))
     }
     return yield* Fiber.join(fiber)
   })
@@ -80,8 +70,8 @@ export const make = (
     })
     const members = Object.fromEntries(ids.map((id) => [id, ""]))
     const disks = new Map(ids.map((id) => [id, MemoryDisk.make()]))
-    const gates = new Map(ids.map((id) => [id, Effect.unsafeMakeLatch(true)]))
-    const readGate = Effect.unsafeMakeLatch(true)
+    const gates = new Map(ids.map((id) => [id, Latch.makeUnsafe(true)]))
+    const readGate = Latch.makeUnsafe(true)
     const random = Random.make(seed)
     const running = new Map<string, Running>()
     const fork = yield* FiberSet.makeRuntime()
@@ -111,7 +101,7 @@ export const make = (
           Layer.provideMerge(LocalStore.layer())
         )
         const scope = yield* Scope.make()
-        const services = yield* Effect.withRandom(Layer.buildWithScope(layer, scope), random)
+        const services = yield* Effect.provideService(Layer.buildWithScope(layer, scope), Random.Random, random)
         running.set(id, { scope, services })
       })
 
@@ -130,7 +120,7 @@ export const make = (
     yield* Effect.addFinalizer(() => elapse(Effect.forEach([...running.keys()], stop)))
 
     const changeMembers = (id: string, change: Partial<Change>) =>
-      Effect.async<MembershipOutcome>((resume) =>
+      Effect.callback<MembershipOutcome>((resume) =>
         node(id).changeMembers(
           { add: [], remove: [], expected: undefined, ...change },
           (outcome) => resume(Effect.succeed(outcome))
@@ -142,7 +132,7 @@ export const make = (
       join: (id: string) =>
         Effect.suspend(() => {
           disks.set(id, MemoryDisk.make())
-          gates.set(id, Effect.unsafeMakeLatch(true))
+          gates.set(id, Latch.makeUnsafe(true))
           return start(id)
         }),
       changeMembers,
@@ -164,20 +154,20 @@ export const make = (
       meters: (id: string) => node(id).meters!,
       state: (id: string) => node(id).state(),
       snapshot: (id: string) =>
-        Effect.async<SnapshotOutcome>((resume) =>
+        Effect.callback<SnapshotOutcome>((resume) =>
           node(id).snapshot((outcome) => resume(Effect.succeed(outcome)))
         ),
       write: (id: string, command: Uint8Array) =>
-        Effect.async<WriteOutcome>((resume) =>
+        Effect.callback<WriteOutcome>((resume) =>
           node(id).write(command, (outcome) => resume(Effect.succeed(outcome)))
         ),
       transfer: (id: string, to: string | undefined) =>
-        Effect.async<TransferOutcome>((resume) =>
+        Effect.callback<TransferOutcome>((resume) =>
           node(id).transfer(to, (outcome) => resume(Effect.succeed(outcome)))
         ),
       /** The result of a read of `key` on this node, or the reason for its refusal. */
       read: (id: string, key: string, mode?: ReadMode) =>
-        Effect.async<string | undefined>((resume) =>
+        Effect.callback<string | undefined>((resume) =>
           node(id).read((outcome: ReadOutcome) => {
             if (outcome._tag !== "Readable") return resume(Effect.succeed(outcome.reason))
             const stored = store(id).get(Key.fromBytes(new TextEncoder().encode(key)))
@@ -207,7 +197,7 @@ export const make = (
 const isAnswered = ({ commit, termStart }: States.State): boolean => commit >= termStart
 
 interface Running {
-  readonly scope: Scope.CloseableScope
+  readonly scope: Scope.Closeable
   readonly services: Context.Context<Node | LocalStore.LocalStore>
 }
 

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, TestClock } from "effect"
+import { Clock, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import * as Ticker from "../../src/node/Ticker.js"
 
 const DUE_TICKS = 30
@@ -14,7 +15,7 @@ const make = Effect.gen(function*() {
 })
 
 describe("a node's ticker", () => {
-  it.scoped("counts whole ticks and carries the remainder over", () =>
+  it.effect("counts whole ticks and carries the remainder over", () =>
     Effect.gen(function*() {
       const { elapsed, pass } = yield* make
       yield* pass(25)
@@ -24,7 +25,7 @@ describe("a node's ticker", () => {
       assert.strictEqual(elapsed(), 1)
     }))
 
-  it.scoped("wakes the node once when it is due", () =>
+  it.effect("wakes the node once when it is due", () =>
     Effect.gen(function*() {
       const { pass, ticker, woken } = yield* make
       ticker.arm(3)
@@ -36,7 +37,7 @@ describe("a node's ticker", () => {
       assert.strictEqual(woken.count, 1)
     }))
 
-  it.scoped("wakes the node at the earliest time that was set", () =>
+  it.effect("wakes the node at the earliest time that was set", () =>
     Effect.gen(function*() {
       const { pass, ticker, woken } = yield* make
       ticker.arm(30)
@@ -48,7 +49,7 @@ describe("a node's ticker", () => {
       assert.strictEqual(woken.count, 1)
     }))
 
-  it.scoped("does not count a long pause as silence of the other nodes", () =>
+  it.effect("does not count a long pause as silence of the other nodes", () =>
     Effect.gen(function*() {
       const { elapsed, pass, ticker } = yield* make
       ticker.arm(DUE_TICKS)
@@ -58,7 +59,7 @@ describe("a node's ticker", () => {
       assert.strictEqual(elapsed(), 1)
     }))
 
-  it.scoped("counts no time that has not passed, in the turns between a pause and the alarm", () =>
+  it.effect("counts no time that has not passed, in the turns between a pause and the alarm", () =>
     Effect.gen(function*() {
       const ticker = yield* Ticker.make(() => {}, () => Effect.succeed(() => {}))
       const turn = () => {
@@ -77,7 +78,7 @@ describe("a node's ticker", () => {
       assert.deepStrictEqual(turn(), { ...afterPause, lagTicks: 100, repeatedLagTicks: 100 })
     }))
 
-  it.scoped("reports lag as repeated only up to the longest of its series, and up to 1 s", () =>
+  it.effect("reports lag as repeated only up to the longest of its series, and up to 1 s", () =>
     Effect.gen(function*() {
       const { pass, ticker } = yield* make
       const turn = (millis: number, dueTicks = 1) =>
@@ -96,7 +97,7 @@ describe("a node's ticker", () => {
       assert.strictEqual(yield* turn(990), 0)
     }))
 
-  it.scoped("counts the planned sleep in full", () =>
+  it.effect("counts the planned sleep in full", () =>
     Effect.gen(function*() {
       const { elapsed, pass, ticker } = yield* make
       ticker.arm(DUE_TICKS)
@@ -104,19 +105,18 @@ describe("a node's ticker", () => {
       assert.strictEqual(elapsed(), DUE_TICKS + 2)
     }))
 
-  it.scoped("reports a pause, even if only the wall clock shows it", () =>
+  it.effect("reports a pause, even if only the wall clock shows it", () =>
     Effect.gen(function*() {
       let nowMillis = 5_000
       let wallMillis = 1_000_000
-      const live = yield* Effect.clock
+      const live = yield* Clock.Clock
       const clock: Clock.Clock = {
         ...live,
-        [Clock.ClockTypeId]: Clock.ClockTypeId,
-        unsafeCurrentTimeNanos: () => BigInt(nowMillis) * 1_000_000n,
-        unsafeCurrentTimeMillis: () => wallMillis,
+        currentTimeNanosUnsafe: () => BigInt(nowMillis) * 1_000_000n,
+        currentTimeMillisUnsafe: () => wallMillis,
         sleep: () => Effect.never
       }
-      const ticker = yield* Effect.withClock(Ticker.make(() => {}), clock)
+      const ticker = yield* Effect.provideService(Ticker.make(() => {}), Clock.Clock, clock)
       const after = (millis: number, ofWall: number) => {
         nowMillis += millis
         wallMillis += ofWall

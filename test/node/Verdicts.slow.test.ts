@@ -1,6 +1,7 @@
 /** Long scripts on whole nodes. Each step of a trial takes some time on the test's clock. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Fiber, Logger, LogLevel, TestClock } from "effect"
+import { Clock, Effect, Fiber, References } from "effect"
+import { TestClock } from "effect/testing"
 import { sha1 } from "../../src/base/bytes/Sha1.js"
 import * as Command from "../../src/contract/Command.js"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
@@ -19,7 +20,7 @@ const ENDLESS = call("eval", ENDLESS_TEXT, "0")
 const LONG = call("eval", "for _ = 1, 3e6 do end return redis.call('incr', 'a')", "0")
 const KILL = call("script", "kill")
 
-type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
+type Cluster = Effect.Success<ReturnType<typeof TestCluster.make>>
 
 const errorOf = (outcome: WriteOutcome): string => {
   const answer = outcome._tag === "Done" ? EncodedReply.read(outcome.answer) : undefined
@@ -31,7 +32,7 @@ const onTrial = (cluster: Cluster, ids = cluster.ids) =>
 
 /** Sends `script`, and returns when all nodes run it. */
 const begin = (cluster: Cluster, id: string, script: Uint8Array) =>
-  Effect.tap(Effect.fork(cluster.write(id, script)), () => onTrial(cluster))
+  Effect.tap(Effect.forkChild(cluster.write(id, script)), () => onTrial(cluster))
 
 const expectAll = (cluster: Cluster, value: string | undefined, ids = cluster.ids) =>
   Effect.gen(function*() {
@@ -44,14 +45,14 @@ const test = (
   body: (cluster: Cluster, ids: readonly [string, string, string]) => Effect.Effect<void, unknown>,
   limits = States.defaultLimits
 ) =>
-  it.scoped(title, () =>
+  it.effect(title, () =>
     Effect.gen(function*() {
       const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 3, limits)
       const leader = yield* elapse(cluster.leader)
       yield* elapse(cluster.write(leader, increment("warm")))
       const [one, other] = cluster.ids.filter((id) => id !== leader)
       yield* body(cluster, [leader, one!, other!])
-    }).pipe(Logger.withMinimumLogLevel(LogLevel.None)))
+    }).pipe(Effect.provideService(References.MinimumLogLevel, "None")))
 
 describe("a long script", () => {
   test(
@@ -59,7 +60,7 @@ describe("a long script", () => {
     (cluster, [, one]) =>
       Effect.gen(function*() {
         const script = yield* begin(cluster, one, LONG)
-        const beganAt = yield* TestClock.currentTimeMillis
+        const beganAt = yield* Clock.currentTimeMillis
         const behind = Effect.all([cluster.write(one, increment("a")), cluster.read(one, "b")], {
           concurrency: 2
         })
@@ -69,7 +70,7 @@ describe("a long script", () => {
           "2",
           undefined
         ])
-        expect((yield* TestClock.currentTimeMillis) - beganAt)
+        expect((yield* Clock.currentTimeMillis) - beganAt)
           .toBeGreaterThan(Timeouts.defaults.requestTimeoutMillis)
       })
   )
@@ -80,12 +81,12 @@ describe("a long script", () => {
       Effect.gen(function*() {
         cluster.hub.cut(leader, one)
         const script = call("eval", "for _ = 1, 7e5 do end return redis.call('incr', 'a')", "0")
-        yield* Effect.fork(cluster.write(leader, script))
+        yield* Effect.forkChild(cluster.write(leader, script))
         yield* onTrial(cluster, [leader])
         const gate = cluster.gate(leader)
         // The next sync after the snapshot's own is that of the log.
         cluster.disks.get(leader)!.fault = (operation) =>
-          void (operation === "rename" && gate.unsafeClose())
+          void (operation === "rename" && gate.closeUnsafe())
         yield* Effect.gen(function*() {
           yield* elapse(cluster.snapshot(leader))
           cluster.hub.heal()
@@ -134,13 +135,13 @@ describe("an endless script", () => {
       Effect.gen(function*() {
         cluster.store(one).trials.timeLimitMillis = 1
         cluster.store(leader).trials.timeLimitMillis = 8_000
-        const beganAt = yield* TestClock.currentTimeMillis
+        const beganAt = yield* Clock.currentTimeMillis
         const sent = [ENDLESS, ENDLESS, increment("a"), ENDLESS]
         const all = Effect.forEach(sent, (each) => cluster.write(one, each), { concurrency: 4 })
         const copy = expect.stringMatching(/an earlier run of the same script/)
         expect((yield* elapse(all)).map(errorOf))
           .toEqual([expect.stringMatching(/limit of time/), copy, "1", copy])
-        expect((yield* TestClock.currentTimeMillis) - beganAt).toBeGreaterThanOrEqual(8_000)
+        expect((yield* Clock.currentTimeMillis) - beganAt).toBeGreaterThanOrEqual(8_000)
       })
   )
 
@@ -209,9 +210,9 @@ describe("an endless script", () => {
     (cluster, [leader, one]) =>
       Effect.gen(function*() {
         yield* begin(cluster, leader, ENDLESS)
-        const read = yield* Effect.fork(cluster.read(one, "a"))
+        const read = yield* Effect.forkChild(cluster.read(one, "a"))
         yield* elapse(Effect.sleep(3 * Timeouts.defaults.requestTimeoutMillis))
-        expect([read.unsafePoll(), cluster.status(one).suspendsTimeouts]).toEqual([null, true])
+        expect([read.pollUnsafe(), cluster.status(one).suspendsTimeouts]).toEqual([null, true])
         cluster.hub.cut(one, leader)
         expect(told(yield* elapse(cluster.write(one, increment("a"))))).toBe("UnknownOutcome")
         expect(cluster.status(one)).toMatchObject({ leader, suspendsTimeouts: false })
@@ -223,7 +224,7 @@ describe("an endless script", () => {
     (cluster, [leader, one]) =>
       Effect.gen(function*() {
         yield* begin(cluster, leader, ENDLESS)
-        const snapshot = yield* Effect.fork(cluster.snapshot(one))
+        const snapshot = yield* Effect.forkChild(cluster.snapshot(one))
         yield* TestClock.adjust(500)
         yield* elapse(cluster.write(leader, KILL))
         expect((yield* elapse(Fiber.join(snapshot)))._tag).toBe("SnapshotTaken")

@@ -23,7 +23,7 @@ const payments = (isMended) =>
     const payAll = (name) =>
       Effect.gen(function*() {
         for (let at = 0; at < 15; at++) {
-          yield* Effect.sleep(yield* Random.nextIntBetween(0, 400))
+          yield* Effect.sleep(yield* Random.nextIntBetween(0, 400, { halfOpen: true }))
           yield* pay(isMended, `${name}/${at}`)
         }
       })

@@ -107,10 +107,10 @@ it(`the state machine of ${COMMIT} replays each command with its index, time and
     {
       name: "seats",
       version: 2,
-      command: Schema.standardSchemaV1(
+      command: Schema.toStandardSchemaV1(
         Schema.Struct({ guest: Schema.String, seat: Schema.String })
       ),
-      part: Schema.standardSchemaV1(Schema.Tuple(Schema.String, Schema.Object)),
+      part: Schema.toStandardSchemaV1(Schema.Tuple([Schema.String, Schema.Object])),
       initial: {} as Record<string, object>,
       apply: (all, { guest, seat }, { index, now, version }) => {
         if (guest === "") throw new Error("no guest")

@@ -1,6 +1,6 @@
 /** The secret between nodes (docs/security.md), on real processes. */
 import { afterEach, assert, describe, it, onTestFinished } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import { randomBytes } from "node:crypto"
 import { once } from "node:events"
 import { readFileSync, writeFileSync } from "node:fs"
@@ -62,7 +62,7 @@ describe("a relay between nodes", () => {
     }
     const wire = Buffer.concat(relays.map((passed) => passed()))
     assert.isAbove(wire.length, values.long.length)
-    const clusterId = clusterIdOf(Either.getOrThrow(Members.parse(peers)))
+    const clusterId = clusterIdOf(Result.getOrThrow(Members.parse(peers)))
     const sent = [clusterId, `${host}:${nodes[0]!.redisPort}`, "a short value", "a long value"]
     return sent.map((text) => wire.includes(text))
   }

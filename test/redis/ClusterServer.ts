@@ -1,4 +1,4 @@
-import { Effect, Exit, Fiber, FiberSet, Logger, Scope } from "effect"
+import { Clock, Effect, Exit, Fiber, FiberSet, Logger, Scope } from "effect"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
 import * as Serving from "../../src/redis/server/Serving.js"
 import { Endpoints } from "../../src/service/Endpoints.js"
@@ -11,18 +11,18 @@ import { FakeNode } from "./FakeNode.js"
 
 /** A Redis server on `id` that has no real socket or timer. */
 export const serve = (
-  cluster: Effect.Effect.Success<ReturnType<typeof TestCluster.make>>,
+  cluster: Effect.Success<ReturnType<typeof TestCluster.make>>,
   id: string,
   leaderlessTimeout: number
 ) =>
   Effect.gen(function*() {
     const [fork, clock, scope] = yield* Effect.all([
       FiberSet.makeRuntime(),
-      Effect.clock,
+      Clock.Clock,
       Scope.make()
     ])
-    const nowMillis = () => clock.unsafeCurrentTimeMillis()
-    const soon = (work: () => void) => void fork(Effect.andThen(Effect.yieldNow(), work))
+    const nowMillis = () => clock.currentTimeMillisUnsafe()
+    const soon = (work: () => void) => void fork(Effect.andThen(Effect.yieldNow, work))
     const after = (millis: number, work: () => void) => {
       const fiber = fork(Effect.delay(Effect.sync(work), millis))
       return () => void fork(Fiber.interrupt(fiber))
@@ -45,8 +45,8 @@ export const serve = (
       Effect.provideService(Listener, { listen }),
       Effect.provideService(Endpoints, new FakeNode().endpoints),
       Effect.provide(cluster.services(id)),
-      Effect.provide(Logger.remove(Logger.defaultLogger)),
-      Scope.extend(scope)
+      Effect.provide(Logger.layer([])),
+      Scope.provide(scope)
     )
     const connect = () => {
       let handlers: Handlers

@@ -13,7 +13,7 @@ import { RawClient } from "./RawClient.js"
 
 export const HOST = "127.0.0.1"
 
-const listen: Listener["Type"]["listen"] = ({ accept }) =>
+const listen: Listener["Service"]["listen"] = ({ accept }) =>
   Effect.orDie(Transport.listen({ host: HOST, port: 0, allowHalfOpen: true }, accept, () => {}))
 
 /** Unlike the server of `serve`, this one sleeps on the clock of the test. */

@@ -1,6 +1,5 @@
 /** A client that sends and receives bytes, one character for each, without parsing them. */
-import type { Scope } from "effect"
-import { Effect } from "effect"
+import { Effect, type Scope } from "effect"
 import * as Net from "node:net"
 
 /** The request as client libraries write it. */

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import * as Members from "../../src/service/Members.js"
 
 describe("a list of members", () => {
   it("has the form id=host:port, separated by commas, with IPv6 addresses in brackets", () => {
     const text = "n1=127.0.0.1:7101,n2=cache.local:7102,n3=[::1]:7103"
-    const members = Either.getOrThrow(Members.parse(text))
+    const members = Result.getOrThrow(Members.parse(text))
     assert.deepStrictEqual(members, [
       { id: "n1", host: "127.0.0.1", port: 7101 },
       { id: "n2", host: "cache.local", port: 7102 },
@@ -35,16 +35,16 @@ describe("a list of members", () => {
     ["n1=host:1,n1=host:2", "n1 is listed twice"],
     ["n1=host:1,n2=host:1", "host:1 is listed twice"]
   ])("rejects %j: %s", (text, why) => {
-    assert.deepStrictEqual(Members.parse(text), Either.left(why))
+    assert.deepStrictEqual(Members.parse(text), Result.fail(why))
   })
 
   it("has at most nine members", () => {
     const of = (count: number): string =>
       Array.from({ length: count }, (_, i) => `n${i}=host:${7000 + i}`).join(",")
-    assert.isTrue(Either.isRight(Members.parse(of(9))))
+    assert.isTrue(Result.isSuccess(Members.parse(of(9))))
     assert.deepStrictEqual(
       Members.parse(of(10)),
-      Either.left("10 members are too many: the limit is 9")
+      Result.fail("10 members are too many: the limit is 9")
     )
   })
 })

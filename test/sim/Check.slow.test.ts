@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import { readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { Check, Replay, Simulation } from "../../src/sim/index.js"
@@ -62,7 +62,7 @@ describe("a check of many seeds", () => {
     assert.include(message, "Invariant violated: the-sum-stays.")
     assert.include(message, `Simulation.simulate({ seed: ${seed}, nodes: 3, application, record: `)
     const replay = Replay.decode(message.slice(message.indexOf("\n{\n")))
-    const { decisions, scenario } = Either.getOrThrow(replay)
+    const { decisions, scenario } = Result.getOrThrow(replay)
     assert.lengthOf(scenario.operations, 1)
     const again = Simulation.run(scenario, { decisions, application })
     assert.strictEqual(again.violation?.oracle, "the-sum-stays")
@@ -71,7 +71,7 @@ describe("a check of many seeds", () => {
   it("does not shrink the run if `shrinkRuns` is 0", () => {
     const application = bank(careless)
     const { message } = failureOf({ seeds: 1, application, shrinkRuns: 0 })
-    const { scenario } = Either.getOrThrow(Replay.decode(message.slice(message.indexOf("\n{\n"))))
+    const { scenario } = Result.getOrThrow(Replay.decode(message.slice(message.indexOf("\n{\n"))))
     assert.isAbove(scenario.operations.length, 1)
   })
 })

@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import { application } from "../../src/sim/redis/RedisApplication.js"
 import * as Replay from "../../src/sim/report/Replay.js"
 import * as Simulation from "../../src/sim/Simulation.js"
@@ -7,7 +7,7 @@ import * as Simulation from "../../src/sim/Simulation.js"
 it("a run with Redis clients violates no invariant, and is repeated by its replay file", () => {
   const report = Simulation.simulate({ seed: 3, application })
   assert.isUndefined(report.violation)
-  const { decisions, scenario } = Either.getOrThrow(Replay.decode(Replay.encode(report)))
+  const { decisions, scenario } = Result.getOrThrow(Replay.decode(Replay.encode(report)))
   assert.isAbove(scenario.redisClients!, 0)
   assert.strictEqual(Simulation.run(scenario, { decisions }).traceHash, report.traceHash)
 })

@@ -2,8 +2,7 @@
  * Small scenarios for tests of a single fault or feature: a world without faults, which tests can
  * change, and functions that run effects in it.
  */
-import type { Fiber } from "effect"
-import { Effect, Exit } from "effect"
+import { Effect, Exit, type Fiber } from "effect"
 import * as Command from "../../src/contract/Command.js"
 import * as State from "../../src/raft/State.js"
 import type { Request } from "../../src/sim/Application.js"
@@ -133,9 +132,9 @@ export const advanceTo = (self: World, atMicros: number): void => {
 export const fork = <A, E>(
   self: World,
   effect: Effect.Effect<A, E>
-): Fiber.RuntimeFiber<A, E> => {
+): Fiber.Fiber<A, E> => {
   const scheduler = new SimScheduler("test", self.tasks)
-  let fiber: Fiber.RuntimeFiber<A, E> | undefined
+  let fiber: Fiber.Fiber<A, E> | undefined
   self.tasks.run(() => {
     fiber = Effect.runFork(effect, { scheduler })
   })
@@ -143,8 +142,8 @@ export const fork = <A, E>(
 }
 
 /** The exit of the fiber, if it has ended. */
-export const exitOf = <A, E>(fiber: Fiber.RuntimeFiber<A, E>): Exit.Exit<A, E> | undefined =>
-  fiber.unsafePoll() ?? undefined
+export const exitOf = <A, E>(fiber: Fiber.Fiber<A, E>): Exit.Exit<A, E> | undefined =>
+  fiber.pollUnsafe() ?? undefined
 
 /** Runs events until the effect has ended. */
 export const perform = <A, E>(self: World, effect: Effect.Effect<A, E>): Exit.Exit<A, E> => {

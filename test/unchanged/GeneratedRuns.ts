@@ -1,5 +1,5 @@
 /** Runs from the generators of other tests. They reach code that the simulator's clients do not. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { createHash } from "node:crypto"
 import { inspect } from "node:util"
 import * as PseudoRandom from "../../src/base/PseudoRandom.js"

@@ -1,7 +1,7 @@
 /**
  * Random values of the core's types that messages and records contain.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Configuration } from "../../src/raft/Configuration.js"
 import * as Entry from "../../src/raft/Entry.js"
 import type { Index } from "../../src/raft/EntryId.js"

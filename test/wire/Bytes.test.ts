@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../Properties.js"
 import * as Bytes from "../../src/wire/Bytes.js"
 
 const part = fc.oneof(
@@ -30,7 +31,7 @@ const read = (reader: Bytes.Reader, kinds: ReadonlyArray<Part["kind"]>): Readonl
   kinds.map((kind) => reader[kind]())
 
 describe("encoded bytes", () => {
-  it.prop("are decoded to the original values", [fc.array(part)], ([parts]) => {
+  itHolds("are decoded to the original values", [fc.array(part)], ([parts]) => {
     const writer = new Bytes.Writer(1)
     for (const each of parts) write(writer, each)
     const kinds = parts.map((each) => each.kind)
@@ -40,7 +41,7 @@ describe("encoded bytes", () => {
     )
   })
 
-  it.prop(
+  itHolds(
     "are malformed if they are truncated or followed by anything",
     [fc.array(part, { minLength: 1 }), fc.nat()],
     ([parts, cut]) => {

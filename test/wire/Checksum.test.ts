@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { crc32 } from "node:zlib"
 import * as Checksum from "../../src/wire/Checksum.js"
+import { itHolds } from "../Properties.js"
 
 describe("the combined checksum of two byte sequences", () => {
-  it.prop(
+  itHolds(
     "equals the checksum of the concatenated bytes",
     [fc.uint8Array({ maxLength: 1_000 }), fc.uint8Array({ minLength: 1, maxLength: 1_000 })],
     ([one, other]) => {

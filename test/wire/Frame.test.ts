@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { crc32 } from "node:zlib"
 import * as Frame from "../../src/wire/Frame.js"
+import { itHolds } from "../Properties.js"
 
 const payloads = fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 6 })
 
@@ -25,7 +26,7 @@ const split = (
 }
 
 describe("frames", () => {
-  it.prop(
+  itHolds(
     "are returned whole and in order for any division of the stream",
     [payloads, fc.array(fc.nat(), { maxLength: 20 })],
     ([payloads, cuts]) => {
@@ -69,7 +70,7 @@ describe("frames", () => {
     assert.deepStrictEqual(split(stream([first, second]), [20, 60]).payloads, [first, second])
   })
 
-  it.prop(
+  itHolds(
     "are never returned with another payload if any bit is flipped",
     [fc.uint8Array({ minLength: 1, maxLength: 60 }), fc.nat(), fc.nat(7)],
     ([payload, at, bit]) => {

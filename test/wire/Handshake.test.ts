@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../Properties.js"
 import * as Handshake from "../../src/wire/Handshake.js"
 
 const n1: Handshake.Identity = { clusterId: "c1", nodeId: "n1", incarnation: "i1" }
@@ -144,13 +145,13 @@ describe("a handshake", () => {
     assert.isBelow(Handshake.refused(answer.message).length, Handshake.HANDSHAKE_LIMIT_BYTES)
   })
 
-  it.prop("is not recognized in random bytes", [fc.uint8Array()], ([bytes]) => {
+  itHolds("is not recognized in random bytes", [fc.uint8Array()], ([bytes]) => {
     assert.strictEqual(reason(Handshake.examineHello(bytes, atN2)), "NoHandshake")
     const answer = reason(Handshake.examineAnswer(bytes, "n2", atN1))
     assert.include(["NoHandshake", "RefusedByPeer"], answer)
   })
 
-  it.prop("is invalid if it is truncated", [fc.nat()], ([cut]) => {
+  itHolds("is invalid if it is truncated", [fc.nat()], ([cut]) => {
     const hello = Handshake.hello(n1, "n2")
     const short = hello.subarray(0, cut % hello.length)
     assert.strictEqual(reason(Handshake.examineHello(short, atN2)), "NoHandshake")

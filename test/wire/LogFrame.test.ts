@@ -1,8 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { crc32 } from "node:zlib"
 import * as Bytes from "../../src/wire/Bytes.js"
 import * as LogFrame from "../../src/wire/LogFrame.js"
+import { itHolds } from "../Properties.js"
 
 const salt = LogFrame.salt("0123456789abcdef", 1)
 
@@ -64,7 +65,7 @@ const body = fc.oneof(
 )
 
 describe("a log frame", () => {
-  it.prop(
+  itHolds(
     "is read as it was written",
     [fc.array(body)],
     ([bodies]) => {
@@ -80,7 +81,7 @@ describe("a log frame", () => {
     }
   )
 
-  it.prop("has a checksum that can be computed from the checksum of its body", [body], ([body]) => {
+  itHolds("has a checksum that can be computed from the checksum of its body", [body], ([body]) => {
     const bytes = frame(body, 0)
     assert.strictEqual(LogFrame.checksumOf(bytes), crc32(bytes))
   })
@@ -92,7 +93,7 @@ describe("a log frame", () => {
     }
   })
 
-  it.prop(
+  itHolds(
     "is torn if any of its sectors are missing",
     [fc.nat(1200), body, fc.integer({ min: 1, max: 0xff })],
     ([before, last, missing]) => {
@@ -103,7 +104,7 @@ describe("a log frame", () => {
     }
   )
 
-  it.prop(
+  itHolds(
     "is damaged, not torn, if a bit is flipped, even if it contains sectors of zeros",
     [fc.nat(1200), fc.integer({ min: 2, max: 1500 }), fc.nat(1500), fc.nat()],
     ([before, length, zeroLength, bit]) => {

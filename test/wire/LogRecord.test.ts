@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as EntryId from "../../src/raft/EntryId.js"
 import * as Bytes from "../../src/wire/Bytes.js"
 import * as LogRecord from "../../src/wire/LogRecord.js"
 import * as Arbitraries from "./Arbitraries.js"
+import { itHolds } from "../Properties.js"
 
 const integer = fc.oneof(fc.nat(1000), fc.maxSafeNat())
 
@@ -49,12 +50,12 @@ const bytesOf = (write: (writer: Bytes.Writer) => void): Uint8Array => {
 }
 
 describe("a log record", () => {
-  it.prop("with writes is decoded to the original", [writes], ([writes]) => {
+  itHolds("with writes is decoded to the original", [writes], ([writes]) => {
     const bytes = bytesOf((writer) => LogRecord.encodeWrites(writer, writes))
     assert.deepStrictEqual(LogRecord.decode(bytes), { _tag: "Writes", writes })
   })
 
-  it.prop("at the start of a segment is decoded to the original", [
+  itHolds("at the start of a segment is decoded to the original", [
     fc.constantFrom(LogRecord.FORMAT_VERSION_MIN, LogRecord.FORMAT_VERSION_MAX),
     integer,
     hardState,
@@ -65,12 +66,12 @@ describe("a log record", () => {
     assert.deepStrictEqual(LogRecord.decode(bytes), { _tag: "Head", ...head })
   })
 
-  it.prop("is invalid if it is truncated", [writes, fc.nat()], ([writes, cut]) => {
+  itHolds("is invalid if it is truncated", [writes, fc.nat()], ([writes, cut]) => {
     const bytes = bytesOf((writer) => LogRecord.encodeWrites(writer, writes))
     assert.isUndefined(LogRecord.decode(bytes.subarray(0, cut % bytes.length)))
   })
 
-  it.prop(
+  itHolds(
     "never causes an exception, whatever bytes are decoded",
     [fc.uint8Array()],
     ([bytes]) => {

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../Properties.js"
 import * as Note from "../../src/wire/Note.js"
 
 describe("a note", () => {
@@ -19,17 +20,17 @@ describe("a note", () => {
     clients: fc.nat()
   })
 
-  it.prop("contains numbers of subscribers", [fc.array(count)], ([counts]) => {
+  itHolds("contains numbers of subscribers", [fc.array(count)], ([counts]) => {
     const note = { _tag: "Subscriptions", counts } as const
     assert.deepStrictEqual(Note.decode(Note.encode(note)), note)
   })
 
-  it.prop("contains the uses of keys", [fc.array(fc.maxSafeNat())], ([uses]) => {
+  itHolds("contains the uses of keys", [fc.array(fc.maxSafeNat())], ([uses]) => {
     const note = { _tag: "Uses", uses } as const
     assert.deepStrictEqual(Note.decode(Note.encode(note)), note)
   })
 
-  it.prop("is ignored if its kind is unknown", [fc.uint8Array()], ([bytes]) => {
+  itHolds("is ignored if its kind is unknown", [fc.uint8Array()], ([bytes]) => {
     if (![1, 2, 3, 4].includes(bytes[0]!)) assert.isUndefined(Note.decode(bytes))
     else assert.doesNotThrow(() => Note.decode(bytes))
   })

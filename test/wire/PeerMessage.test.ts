@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { MembershipRefusal, TransferFailure } from "../../src/raft/Action.js"
 import * as Entry from "../../src/raft/Entry.js"
 import * as EntryId from "../../src/raft/EntryId.js"
 import type { VoteResponse } from "../../src/raft/Message.js"
 import * as PeerMessage from "../../src/wire/PeerMessage.js"
 import * as Arbitraries from "./Arbitraries.js"
+import { itHolds } from "../Properties.js"
 
 type Arbitraries = {
   [Tag in PeerMessage.PeerMessage["_tag"]]: fc.Arbitrary<
@@ -171,7 +172,7 @@ const altered = (at: number, value: number): Uint8Array => {
 }
 
 describe("peer messages", () => {
-  it.prop("of every kind are decoded to the original", [batch], ([batch]) => {
+  itHolds("of every kind are decoded to the original", [batch], ([batch]) => {
     assert.deepStrictEqual(PeerMessage.decode(PeerMessage.encode(batch)), batch)
   })
 
@@ -184,14 +185,14 @@ describe("peer messages", () => {
     assert.strictEqual(payload.buffer.byteLength, payload.length)
   })
 
-  it.prop("of random bytes are either refused or encoded to the same bytes", [
+  itHolds("of random bytes are either refused or encoded to the same bytes", [
     fc.uint8Array({ maxLength: 200 })
   ], ([payload]) => {
     const decoded = PeerMessage.decode(payload)
     if (decoded !== undefined) assert.deepStrictEqual(PeerMessage.encode(decoded), payload)
   })
 
-  it.prop(
+  itHolds(
     "with changed bytes are either refused or encoded to the same bytes",
     [batch, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 4 })],
     ([batch, changes]) => {
@@ -202,7 +203,7 @@ describe("peer messages", () => {
     }
   )
 
-  it.prop(
+  itHolds(
     "that are truncated are either refused or a shorter batch",
     [batch, fc.nat()],
     ([batch, cut]) => {

@@ -1,5 +1,6 @@
-import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import { assert, describe } from "@effect/vitest"
+import * as fc from "fast-check"
+import { itHolds } from "../Properties.js"
 import * as Proposal from "../../src/wire/Proposal.js"
 
 const proposal = fc.record({
@@ -10,7 +11,7 @@ const proposal = fc.record({
 })
 
 describe("a proposal", () => {
-  it.prop(
+  itHolds(
     "is decoded to the original, where an empty command is not a skip",
     [proposal],
     ([written]) => {
@@ -18,12 +19,12 @@ describe("a proposal", () => {
     }
   )
 
-  it.prop("has the size of its command plus a constant overhead", [proposal], ([written]) => {
+  itHolds("has the size of its command plus a constant overhead", [proposal], ([written]) => {
     const size = Proposal.OVERHEAD_BYTES + (written.command?.length ?? 0)
     assert.strictEqual(Proposal.encode(written).length, size)
   })
 
-  it.prop("is either refused or encoded to the same bytes if it is decoded from random ones", [
+  itHolds("is either refused or encoded to the same bytes if it is decoded from random ones", [
     fc.uint8Array()
   ], ([bytes]) => {
     const read = Proposal.decode(bytes)

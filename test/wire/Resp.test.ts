@@ -1,8 +1,9 @@
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Resp from "../../src/wire/Resp.js"
+import { itHolds } from "../Properties.js"
 
 const bytes = Latin1.encode
 
@@ -74,7 +75,7 @@ describe("parsed requests", () => {
     expect(read(...everything)).toEqual(everythingRead)
   })
 
-  it.prop("are the same for any division of the stream", [
+  itHolds("are the same for any division of the stream", [
     fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 })
   ], ([lengths]) => {
     const chunks: Array<string> = []

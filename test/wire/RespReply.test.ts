@@ -1,10 +1,11 @@
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as RespReply from "../../src/wire/RespReply.js"
 import * as NaiveReply from "./NaiveReply.js"
 import { textOf } from "./ReplyText.js"
+import { itHolds } from "../Properties.js"
 
 const written = (
   protocol: RespReply.Protocol,
@@ -65,7 +66,7 @@ describe("a reply", () => {
     expect(written(3, write)).toBe(third)
   })
 
-  it.prop("contains the length of a value", [fc.nat(3000)], ([length]) => {
+  itHolds("contains the length of a value", [fc.nat(3000)], ([length]) => {
     expect(written(2, (writer) => writer.bulk(new Uint8Array(length).fill(0x78))))
       .toBe(`$${length}\r\n${"x".repeat(length)}\r\n`)
   })

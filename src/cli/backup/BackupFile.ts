@@ -18,7 +18,7 @@ export interface BackupFile {
   readonly head: BackupHead.BackupHead
   readonly data: OldData
   /** A folder in which the snapshot of `data` can be read. */
-  readonly disk: Disk["Type"]
+  readonly disk: Disk["Service"]
 }
 
 export const read = ({ read }: Source, offset: number, lengthBytes: number) => {
@@ -57,7 +57,7 @@ export const verify = (
 ): Effect.Effect<BackupFile, CommandError> =>
   Effect.gen(function*() {
     const head = yield* readHead(source)
-    const contents = yield* Effect.either(readContents(source, head, use))
+    const contents = yield* Effect.result(readContents(source, head, use))
     // The length goes first, because the checksums of a backup that is cut off are wrong, too.
     const totalBytes = BackupHead.BYTES + head.sizeBytes
     const { length } = yield* read(source, totalBytes - 1, 2)
@@ -88,11 +88,11 @@ const readContents = (source: Source, head: BackupHead.BackupHead, { addSlice, v
     const snapshot = { id, sizeBytes, checksum, configuration }
     let readBytes = 0
     let failure: CommandError | undefined
-    const disk: Disk["Type"] = {
+    const disk: Disk["Service"] = {
       ...yield* Effect.provide(Disk, FolderReader.layer(source.name)),
       readPart: (_, offset, target) => {
         readBytes = offset
-        return Effect.catchAll(source.read(BackupHead.BYTES + offset, target), (error) => {
+        return Effect.catch(source.read(BackupHead.BYTES + offset, target), (error) => {
           failure = error
           return Effect.succeed(0)
         })

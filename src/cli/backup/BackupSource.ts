@@ -1,5 +1,5 @@
 /** Where the bytes of a backup come from: a file, or a stream that can be read only once. */
-import { Effect } from "effect"
+import { Effect, Semaphore } from "effect"
 import * as Path from "node:path"
 import * as FolderReader from "../../live/FolderReader.js"
 import * as InputFile from "../../live/InputFile.js"
@@ -60,7 +60,7 @@ export const ofPieces = (
       }
       return Math.max(0, Math.min(target.length, end - offset))
     })
-  const oneAtATime = Effect.unsafeMakeSemaphore(1).withPermits(1)
+  const oneAtATime = Semaphore.makeUnsafe(1).withPermits(1)
   return { name, read: (offset, target) => oneAtATime(read(offset, target)) }
 }
 

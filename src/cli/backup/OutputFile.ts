@@ -1,6 +1,5 @@
 /** Writes the file of `backup` or `export`, so that it is either complete or as it was before. */
-import type { Scope } from "effect"
-import { Effect } from "effect"
+import { Effect, type Scope } from "effect"
 import { randomUUID } from "node:crypto"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"

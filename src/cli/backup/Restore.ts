@@ -2,7 +2,7 @@
  * `raftcache restore FILE`: makes the data folder of a new cluster of one node from a backup. The
  * whole backup is verified before anything is created.
  */
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import * as Path from "node:path"
 import * as NodeDisk from "../../live/NodeDisk.js"
 import * as NewCluster from "../../node/log/NewCluster.js"
@@ -38,7 +38,7 @@ export const run = (argv: ReadonlyArray<string>) =>
     if (data === undefined || id === undefined || listen === undefined) {
       return yield* usage("restore needs --data, --id and --listen, or --check")
     }
-    const member = yield* Either.mapLeft(Members.parseMember(`${id}=${listen}`), usage)
+    const member = yield* Result.mapError(Members.parseMember(`${id}=${listen}`), usage)
     yield* restore(
       yield* BackupSource.open(file, "again"),
       Path.resolve(data),

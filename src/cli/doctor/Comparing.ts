@@ -29,7 +29,7 @@ export const run = (at: RedisClient.Address): Effect.Effect<string | undefined> 
         "The others are down, far behind, or run with --compare-replicas no"
     }
   }).pipe(
-    Effect.catchAll((error) =>
+    Effect.catch((error) =>
       Effect.succeed(`the members were not compared: ${Target.forOperators(error).message}`)
     ),
     Effect.ensuring(progress.erase)

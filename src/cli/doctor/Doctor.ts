@@ -1,5 +1,5 @@
 /** `raftcache doctor`: says in its first line why there is no leader, or that all is well. */
-import { Data, Effect, Either, FiberRef, HashSet, Logger } from "effect"
+import { Data, Effect, FiberRef, HashSet, Logger, Result } from "effect"
 import type { RedisClientError } from "../../live/RedisClient.js"
 import { NOT_A_NODE } from "../../live/RedisClient.js"
 import { monotonicNow } from "../../service/MonotonicTime.js"
@@ -38,7 +38,7 @@ const textOf = ({ comparison, findings, members, summary }: Diagnosis.Diagnosis)
   ].filter((block) => block !== "").join("\n")
 }
 
-type Outcome = Either.Either<Diagnosis.Diagnosis, RedisClientError>
+type Outcome = Result.Result<Diagnosis.Diagnosis, RedisClientError>
 
 const diagnose = (addresses: Target.Addresses, compare: boolean): Effect.Effect<Outcome> =>
   Effect.gen(function*() {
@@ -47,8 +47,8 @@ const diagnose = (addresses: Target.Addresses, compare: boolean): Effect.Effect<
       { concurrency: "unbounded" }
     )
     const uncompared = compare ? yield* Comparing.run(at) : undefined
-    const examined = yield* Effect.either(Examination.examine(at, listed))
-    return Either.map(examined, (members) => Diagnosis.of(members, uncompared, listed))
+    const examined = yield* Effect.result(Examination.examine(at, listed))
+    return Result.map(examined, (members) => Diagnosis.of(members, uncompared, listed))
   })
 
 const problemsOf = ({ findings }: Diagnosis.Diagnosis): number =>
@@ -56,10 +56,10 @@ const problemsOf = ({ findings }: Diagnosis.Diagnosis): number =>
 
 /** No waiting corrects a password, a permission, or another server at the only address. */
 const endsWait = (outcome: Outcome, addresses: Target.Addresses): boolean =>
-  Either.isRight(outcome)
-    ? problemsOf(outcome.right) === 0
-    : ["NoPassword", "WrongPassword", "Forbidden"].includes(outcome.left.reply ?? "") ||
-      (addresses.length === 1 && outcome.left.message.endsWith(NOT_A_NODE))
+  Result.isSuccess(outcome)
+    ? problemsOf(outcome.success) === 0
+    : ["NoPassword", "WrongPassword", "Forbidden"].includes(outcome.failure.reply ?? "") ||
+      (addresses.length === 1 && outcome.failure.message.endsWith(NOT_A_NODE))
 
 const POLL_MILLIS = 250
 
@@ -88,7 +88,7 @@ export const run = (
     const addresses = yield* Target.all(options, given)
     const awaited = wait === undefined ? undefined : yield* awaitHealth(addresses, wait)
     const outcome = awaited === undefined || compare ? yield* diagnose(addresses, compare) : awaited
-    const diagnosis = Either.getOrElse(outcome, unexamined)
+    const diagnosis = Result.getOrElse(outcome, unexamined)
     const { comparison, findings, leader = "", members, summary } = diagnosis
     const count = problemsOf(diagnosis)
     const document = {

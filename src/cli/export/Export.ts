@@ -70,7 +70,7 @@ const convert = (addresses: Target.Addresses, path: string, handle: FileHandle) 
     const writer = new FileWriter()
     const flush = OutputFile.attempt(path, () => writeAll(handle, writer.take()))
     // The next piece is taken only when what came before is written, so nothing piles up.
-    const next = Effect.zipRight(flush, yield* Download.open(addresses))
+    const next = Effect.andThen(flush, yield* Download.open(addresses))
     let isFirst = true
     const { head } = yield* BackupFile.verify(BackupSource.ofPieces("of the node", next, "once"), {
       verb: "converted",

@@ -4,8 +4,7 @@
  * module and its packages are loaded only with the flag.
  */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
-import type { Scope } from "effect"
-import { Data, Effect } from "effect"
+import { Data, Effect, type Scope } from "effect"
 import * as Http from "node:http"
 import type { Duplex } from "node:stream"
 import type { LocalStore } from "../../access/node/LocalStore.js"
@@ -46,7 +45,7 @@ const cannotListen = ({ host, port }: Endpoint, cause: Error): HttpPortError =>
  */
 const listen = (server: Http.Server, address: Endpoint) =>
   Effect.acquireRelease(
-    Effect.async<Endpoint, HttpPortError>((resume) => {
+    Effect.callback<Endpoint, HttpPortError>((resume) => {
       // The listener stays: a later error is that of one connection that was not accepted.
       server.on("error", (cause) => resume(Effect.fail(cannotListen(address, cause))))
       server.listen(address, () => {
@@ -73,8 +72,8 @@ const limitConnections = (server: Http.Server): void => {
 
 /** Takes samples until the scope closes. */
 const record = (
-  node: Node["Type"],
-  monitor: Monitor.Monitor["Type"]
+  node: Node["Service"],
+  monitor: Monitor.Monitor["Service"]
 ): Effect.Effect<History, never, Scope.Scope> =>
   Effect.suspend(() => {
     const history = new History(performance.now())
@@ -107,7 +106,7 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
     const attach = Effect.gen(function*() {
       const [node, monitor] = [yield* Node, yield* Monitor.current]
       const catchingUp = yield* Effect.forkScoped(NodeReports.caughtUp(node))
-      const hasServed = (): boolean => catchingUp.unsafePoll() !== null
+      const hasServed = (): boolean => catchingUp.pollUnsafe() !== null
       const obstacle = yield* Readiness.make(node, hasServed)
       running = { node, monitor, obstacle, history: yield* record(node, monitor) }
     })

@@ -1,5 +1,5 @@
 /** Whether a load balancer should send clients to a node: the answer of `/readyz`. */
-import { Effect, Option } from "effect"
+import { Clock, Effect, Option } from "effect"
 import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
 import type { Node, ReadOutcome, Refused } from "../../node/Node.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
@@ -27,7 +27,7 @@ const refusals: Readonly<Record<Refused["reason"], string>> = {
  * one that `hasServed` since its start stays ready while the replies to its requests will come.
  */
 const obstacle = (
-  node: Pick<Node["Type"], "read" | "state" | "status">,
+  node: Pick<Node["Service"], "read" | "state" | "status">,
   hasServed: boolean
 ): Effect.Effect<Option.Option<string>> =>
   Effect.gen(function*() {
@@ -42,7 +42,7 @@ const obstacle = (
     // stop a second node. If all disks stall, nothing new is committed, so none falls behind.
     let seenIndex = node.state().commit
     const isWritten = (): boolean => node.state().stable >= seenIndex
-    const outcome = yield* Effect.async<ReadOutcome>((resume) =>
+    const outcome = yield* Effect.callback<ReadOutcome>((resume) =>
       node.read((each) => {
         seenIndex = each._tag === "Readable" ? node.state().applying : 0
         resume(Effect.succeed(each))
@@ -67,10 +67,10 @@ const obstacle = (
  * ready. If that is the leader, the quorum needs the connections between the other voters.
  */
 export const make = (
-  node: Pick<Node["Type"], "missingVoters" | "read" | "state" | "status">,
+  node: Pick<Node["Service"], "missingVoters" | "read" | "state" | "status">,
   hasServed: () => boolean
 ): Effect.Effect<Effect.Effect<Option.Option<string>>> =>
-  Effect.map(Effect.clock, (clock) => {
+  Effect.map(Clock.Clock, (clock) => {
     const untilMillis = monotonicMillis(clock) + VOTERS_WAIT_MILLIS
     let wasReady = false
     const awaited = (): Option.Option<string> => {

@@ -14,8 +14,8 @@ import * as StatusPage from "./StatusPage.js"
 
 /** What the routes need of a node that has started. */
 export interface Running {
-  readonly node: Node["Type"]
-  readonly monitor: Monitor["Type"]
+  readonly node: Node["Service"]
+  readonly monitor: Monitor["Service"]
   readonly history: History
   /** Why the node is not ready, or nothing if it is. */
   readonly obstacle: Effect.Effect<Option.Option<string>>

@@ -3,8 +3,7 @@
  * connection of their own (`CLIENT TRACKING ON BCAST`). If there are too many, if that connection
  * is lost, or if the source is flushed, it is unknown which keys have changed.
  */
-import type { Scope } from "effect"
-import { Effect, Iterable, ScopedRef } from "effect"
+import { Effect, Iterable, type Scope, ScopedRef } from "effect"
 import type { Address } from "../../live/RedisClient.js"
 import type { Value } from "../../wire/RespValue.js"
 import { isError } from "../../wire/RespValue.js"

@@ -2,8 +2,7 @@
  * The import of an RDB file. As from a server, a key whose writes an election has interrupted is
  * written anew from its beginning: from memory if it is in one batch, and otherwise from the file.
  */
-import type { Scope } from "effect"
-import { Clock, Effect } from "effect"
+import { Clock, Effect, type Scope } from "effect"
 import type { Head } from "../../kv/rdb/FileReader.js"
 import { FileReader, RdbError } from "../../kv/rdb/FileReader.js"
 import { codeOf } from "../../live/SystemError.js"
@@ -109,7 +108,7 @@ class FileImport {
       let tail = Buffer.alloc(0)
       const write = (batch: Batch): Writing =>
         ++count > this.#settled
-          ? Effect.zipRight(this.#checkKind(reader.head), this.#write(batch, count))
+          ? Effect.andThen(this.#checkKind(reader.head), this.#write(batch, count))
           : Effect.void
       this.#readBytes = 0
       const reading = Effect.gen(this, function*() {
@@ -207,7 +206,7 @@ const failureOf = (cause: unknown): string =>
 const isDamage = (error: unknown): error is RdbError => error instanceof RdbError
 
 const orDamage = <A>(read: () => A): Effect.Effect<A, RdbError> =>
-  Effect.catchAllDefect(
+  Effect.catchDefect(
     Effect.sync(read),
     (defect) => isDamage(defect) ? Effect.fail(defect) : Effect.die(defect)
   )

@@ -1,6 +1,5 @@
 /** The file that `--from` names instead of an address. */
-import type { Scope } from "effect"
-import { Effect, Either } from "effect"
+import { Effect, Result, type Scope } from "effect"
 import * as Files from "node:fs/promises"
 import * as InputFile from "../../live/InputFile.js"
 import { codeOf } from "../../live/SystemError.js"
@@ -32,10 +31,10 @@ const isPath = (text: string): boolean =>
   text !== "" && (PATH.test(text) || WINDOWS_PATH.test(text))
 
 /** Reads the value of `--from`: an address if it is one, or else the path of a file. */
-export const parseSource = (text: string): Either.Either<RedisUrl.RedisUrl | string, string> =>
-  Either.orElse(
+export const parseSource = (text: string): Result.Result<RedisUrl.RedisUrl | string, string> =>
+  Result.orElse(
     RedisUrl.parse(text),
-    (why) => isPath(text) ? Either.right(text) : Either.left(why)
+    (why) => isPath(text) ? Result.succeed(text) : Result.fail(why)
   )
 
 /** All reads use one handle, because Redis replaces its file with each save. */

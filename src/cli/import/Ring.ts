@@ -2,8 +2,7 @@
  * An import into several clusters behind Envoy (docs/scaling.md). Only the proxy knows the cluster
  * of a key, so writes go through it. Everything else is asked of the clusters themselves.
  */
-import type { Scope } from "effect"
-import { Array as Arrays, Effect } from "effect"
+import { Array as Arrays, Effect, type Scope } from "effect"
 import type { Address, Command } from "../../live/RedisClient.js"
 import type { ErrorReply, Value } from "../../wire/RespValue.js"
 import { isError, reasonOf } from "../../wire/RespValue.js"

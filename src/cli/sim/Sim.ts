@@ -2,7 +2,7 @@
  * `raftcache sim`: runs simulated clusters, one run per seed, to find runs that violate an
  * invariant. A failed seed is reported with the command that repeats it.
  */
-import { Effect, Either, Exit } from "effect"
+import { Effect, Exit, Result } from "effect"
 import * as ShellCommand from "../../live/ShellCommand.js"
 import { monotonicNow } from "../../service/MonotonicTime.js"
 import { UsageError } from "../Flags.js"
@@ -54,7 +54,7 @@ export const run = (
       ? yield* Effect.exit(Effect.interruptible(reportRun(session, replay)))
       : search
     yield* summarize(session, wallMillis)
-    const reportError = Exit.isInterrupted(findings) ? undefined : yield* findings
+    const reportError = Exit.hasInterrupts(findings) ? undefined : yield* findings
     const messages = [failureMessage(session), reportError?.message].filter((each) =>
       each !== undefined
     )
@@ -67,7 +67,7 @@ const load = (environment: Environment, file: string): Effect.Effect<Replay, Usa
     try: () => environment.readFile(file),
     catch: (cause) => refuse(messageOf(cause))
   }).pipe(
-    Effect.flatMap((text) => Either.mapLeft(environment.engine.decode(text), refuse))
+    Effect.flatMap((text) => Result.mapError(environment.engine.decode(text), refuse))
   )
 }
 
@@ -102,7 +102,7 @@ const soak = (session: Session, job: Job<"Soak">): Effect.Effect<void> =>
       SimTally.add(tally, summary)
       return summary.violation === undefined
         ? Effect.void
-        : Effect.zipRight(erase, printFailure(session, summary))
+        : Effect.andThen(erase, printFailure(session, summary))
     })
   }).pipe(Effect.scoped)
 

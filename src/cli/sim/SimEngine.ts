@@ -2,7 +2,7 @@
  * Everything that `raftcache sim` needs from the simulator. The command and its threads use only
  * this interface, so that their tests need no simulator.
  */
-import type { Either } from "effect"
+import type { Result } from "effect"
 import type { DecisionLog } from "../../sim/engine/DecisionLog.js"
 import type { ApplicationName, Scenario } from "../../sim/faults/Scenario.js"
 import type { Report } from "../../sim/report/Report.js"
@@ -42,7 +42,7 @@ export interface Engine {
   ) => { readonly report: Report; readonly divergence: string | undefined }
   readonly shrink: (report: Report, onProgress: (progress: Progress) => void) => Shrunk
   readonly encode: (report: Report) => string
-  readonly decode: (text: string) => Either.Either<Replay, string>
+  readonly decode: (text: string) => Result.Result<Replay, string>
   readonly describe: (report: Report) => string
   readonly render: (
     report: Report,

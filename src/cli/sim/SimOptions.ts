@@ -1,7 +1,7 @@
 /**
  * The options of `raftcache sim`, and which of them can be combined.
  */
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import type { ApplicationName } from "../../sim/faults/Scenario.js"
 import { DEFAULT_SEEDS, SEED_LIMIT, sim } from "../CommandFlags.js"
 import * as Flags from "../Flags.js"
@@ -49,18 +49,18 @@ const conflictOf = (given: Read): string | undefined => {
   return undefined
 }
 
-const jobOf = (given: Read): Either.Either<Job, string> => {
+const jobOf = (given: Read): Result.Result<Job, string> => {
   const { minutes, replay, seed, seeds } = given
-  if (replay !== undefined) return Either.right({ _tag: "Replay", file: replay })
-  if (seed !== undefined) return Either.right({ _tag: "Seed", seed })
+  if (replay !== undefined) return Result.succeed({ _tag: "Replay", file: replay })
+  if (seed !== undefined) return Result.succeed({ _tag: "Seed", seed })
   if (minutes === undefined) {
     const { first, last } = seeds ?? DEFAULT_SEEDS
     return last === undefined
-      ? Either.left("--seeds: without --minutes the range needs an end, as in 1..100")
-      : Either.right({ _tag: "Soak", first, last, forMillis: undefined })
+      ? Result.fail("--seeds: without --minutes the range needs an end, as in 1..100")
+      : Result.succeed({ _tag: "Soak", first, last, forMillis: undefined })
   }
   const { first, last = SEED_LIMIT } = seeds ?? { first: DEFAULT_SEEDS.first }
-  return Either.right({ _tag: "Soak", first, last, forMillis: minutes * MINUTE_MILLIS })
+  return Result.succeed({ _tag: "Soak", first, last, forMillis: minutes * MINUTE_MILLIS })
 }
 
 export const read = (
@@ -71,7 +71,7 @@ export const read = (
     const given = yield* Flags.read(sim, source)
     const conflict = conflictOf(given)
     if (conflict !== undefined) return yield* new Flags.UsageError({ message: conflict })
-    const job = yield* Either.mapLeft(
+    const job = yield* Result.mapError(
       jobOf(given),
       (message) => new Flags.UsageError({ message })
     )

@@ -3,8 +3,7 @@
  * one seed at a time, so that the seed that crashed it is known. Sending several at once would not
  * be faster, because a simulation takes much longer than a message to a thread.
  */
-import type { Scope } from "effect"
-import { Effect } from "effect"
+import { Effect, type Scope } from "effect"
 import { Worker } from "node:worker_threads"
 import type { Report } from "../../sim/report/Report.js"
 import type { Progress, Shrunk } from "../../sim/report/Shrink.js"
@@ -38,7 +37,7 @@ export type Answer =
   | { readonly _tag: "Progress"; readonly progress: Progress }
   | { readonly _tag: "Done"; readonly result: SimSeed.Summary | Shrunk }
 
-const yieldToEventLoop: Effect.Effect<void> = Effect.async((resume) => {
+const yieldToEventLoop: Effect.Effect<void> = Effect.callback((resume) => {
   const immediate = setImmediate(() => resume(Effect.void))
   return Effect.sync(() => clearImmediate(immediate))
 })
@@ -46,7 +45,7 @@ const yieldToEventLoop: Effect.Effect<void> = Effect.async((resume) => {
 /** Runs simulations in this thread, so that a profiler of the main thread covers them. */
 export const inPlace = (engine: Engine, settings: SimSeed.Settings): Runner => ({
   run: (seed) =>
-    Effect.zipRight(yieldToEventLoop, Effect.sync(() => SimSeed.run(engine, settings, seed))),
+    Effect.andThen(yieldToEventLoop, Effect.sync(() => SimSeed.run(engine, settings, seed))),
   shrink: (report, onProgress) => Effect.sync(() => engine.shrink(report, onProgress))
 })
 
@@ -67,7 +66,7 @@ export const inThread = (
       task: Task,
       onProgress: (progress: Progress) => void
     ) =>
-      Effect.async<A>((resume) => {
+      Effect.callback<A>((resume) => {
         const worker = thread ??= new Worker(script, { workerData: settings, resourceLimits })
         let failure: Error | undefined
         const onAnswer = (answer: Answer): void => {
@@ -91,7 +90,7 @@ export const inThread = (
     return {
       run: (seed) =>
         runTask<SimSeed.Summary>({ _tag: "Run", seed }, () => {}).pipe(
-          Effect.catchAllDefect((defect) => Effect.succeed(SimSeed.crashed(seed, defect)))
+          Effect.catchDefect((defect) => Effect.succeed(SimSeed.crashed(seed, defect)))
         ),
       shrink: (report, onProgress) => runTask<Shrunk>({ _tag: "Shrink", report }, onProgress)
     }

@@ -2,8 +2,7 @@
  * Shows the progress of `raftcache sim` on stderr: on a terminal as a bar that is redrawn in place,
  * elsewhere as a line every few seconds, so that a log file stays short.
  */
-import type { Scope } from "effect"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, type Scope } from "effect"
 import type { Terminal } from "../ProgressBar.js"
 import * as ProgressBar from "../ProgressBar.js"
 import * as SimText from "./SimText.js"
@@ -45,7 +44,7 @@ export const follow = (
   Effect.gen(function*() {
     const withLine = Effect.map(position, (at) => ({ ...at, text: line(at) }))
     const print = Effect.map(withLine, ({ text }) => void terminal.write(`${text}\n`))
-    const printing = Effect.forever(Effect.zipRight(print, Effect.sleep(LINE)))
+    const printing = Effect.forever(Effect.andThen(print, Effect.sleep(LINE)))
     if (terminal.isTTY === true) yield* ProgressBar.follow(terminal, withLine)
     else yield* Effect.forkScoped(Effect.delay(printing, FIRST_LINE))
     return { erase: ProgressBar.status(terminal).erase }

@@ -1,8 +1,7 @@
 /**
  * The types and the print functions that the modules of `raftcache sim` share.
  */
-import type { Scope } from "effect"
-import { Data, Effect } from "effect"
+import { Data, Effect, type Scope } from "effect"
 import { isStandardOutput } from "../../live/InputFile.js"
 import type { DecisionLog } from "../../sim/engine/DecisionLog.js"
 import type { Scenario } from "../../sim/faults/Scenario.js"

@@ -28,7 +28,7 @@ const warningOf = (store: Store): string | undefined => {
 }
 
 /** Logs each warning once, because full is the normal state of a cache. */
-export const layer: Layer.Layer<never, never, LocalStore> = Layer.scopedDiscard(
+export const layer: Layer.Layer<never, never, LocalStore> = Layer.effectDiscard(
   Effect.forkScoped(Effect.gen(function*() {
     const store = yield* LocalStore
     const logged = new Set<string>()

@@ -37,6 +37,6 @@ export const make = (
     }
   })
 
-export const layer: Layer.Layer<never, never, Node | LocalStore> = Layer.scopedDiscard(
+export const layer: Layer.Layer<never, never, Node | LocalStore> = Layer.effectDiscard(
   Effect.forkScoped(make(provokeCollection))
 )

@@ -2,8 +2,7 @@
  * Gathers the metrics of one node (Metric.ts): its own, and those of the Redis server on top of it,
  * if there is one.
  */
-import type { Scope } from "effect"
-import { Context, Effect, Layer, Option } from "effect"
+import { Context, Effect, Layer, Option, type Scope } from "effect"
 import { LocalStore } from "../../access/node/LocalStore.js"
 import type { Store } from "../../kv/store/Store.js"
 import { Node } from "../../node/Node.js"
@@ -13,7 +12,7 @@ import * as NodeMetrics from "./NodeMetrics.js"
 import * as Prometheus from "./Prometheus.js"
 import * as System from "./System.js"
 
-export class Monitor extends Context.Tag("raftcache/Monitor")<Monitor, {
+export class Monitor extends Context.Service<Monitor, {
   readonly system: System.System
   /** The node's own metrics, as they are now. */
   readonly own: () => Metric.Bound
@@ -28,14 +27,14 @@ export class Monitor extends Context.Tag("raftcache/Monitor")<Monitor, {
    * shown, because a metric must not occur twice.
    */
   readonly addServer: (metrics: Metric.Bound) => Effect.Effect<void, never, Scope.Scope>
-}>() {}
+}>()("raftcache/Monitor") {}
 
 export const make = (
-  { meters, status }: Pick<Node["Type"], "meters" | "status">,
+  { meters, status }: Pick<Node["Service"], "meters" | "status">,
   store: Store,
   setup: NodeMetrics.Setup = {},
   system: System.System = System.real
-): Monitor["Type"] => {
+): Monitor["Service"] => {
   const servers = new Set<Metric.Bound>()
   const own = () =>
     Metric.bind(NodeMetrics.table, { ...setup, status: status(), meters, store, system })
@@ -58,7 +57,7 @@ export const layer = (setup: NodeMetrics.Setup): Layer.Layer<Monitor, never, Nod
   Layer.effect(Monitor, Effect.zipWith(Node, LocalStore, (node, store) => make(node, store, setup)))
 
 /** The services of a simulated node, whose monitor reports nothing of the real machine. */
-export const simulated = (node: Node["Type"], store: Store): Context.Context<Node | LocalStore> =>
+export const simulated = (node: Node["Service"], store: Store): Context.Context<Node | LocalStore> =>
   Context.make(Node, node).pipe(
     Context.add(LocalStore, store),
     Context.add(Monitor, make(node, store, {}, System.simulated))
@@ -68,7 +67,7 @@ export const simulated = (node: Node["Type"], store: Store): Context.Context<Nod
  * The monitor that `RaftCache.layer` provides beside its node. It is no requirement, so that a
  * mocked node needs none: such a node gets a new one.
  */
-export const current: Effect.Effect<Monitor["Type"], never, Node | LocalStore> = Effect.contextWith(
+export const current: Effect.Effect<Monitor["Service"], never, Node | LocalStore> = Effect.contextWith(
   (
     context: Context.Context<Node | LocalStore>
   ) =>

@@ -3,7 +3,7 @@
  * with a pre-shared key, in which each end proves that it has the secret (docs/adr/0028-secret.md).
  * No message of this file may contain a secret, or a text that was meant to be one.
  */
-import { Either } from "effect"
+import { Result } from "effect"
 import { hkdfSync } from "node:crypto"
 import type { ConnectTls, ListenTls } from "../Transport.js"
 
@@ -24,10 +24,10 @@ export const SECRETS_LIMIT = 2
 const MAKE_ONE = `Make a secret with "openssl rand -hex 32"`
 
 /** Reads one secret from each line that is not blank. The left side says what is wrong. */
-export const parse = (text: string): Either.Either<ReadonlyArray<string>, string> => {
+export const parse = (text: string): Result.Result<ReadonlyArray<string>, string> => {
   const secrets = text.split("\n").map((line) => line.trim()).filter((line) => line !== "")
   const problem = problemOf(secrets)
-  return problem === undefined ? Either.right(secrets) : Either.left(`${problem}. ${MAKE_ONE}`)
+  return problem === undefined ? Result.succeed(secrets) : Result.fail(`${problem}. ${MAKE_ONE}`)
 }
 
 const problemOf = (secrets: ReadonlyArray<string>): string | undefined => {

@@ -4,7 +4,7 @@
  * cannot be cancelled, and waits for one of two threads. So a node that started one for each
  * attempt to reach a dead peer would delay the look-ups of all other peers without limit.
  */
-import { Deferred, Effect, Either, FiberId } from "effect"
+import { Deferred, Effect, FiberId, Result } from "effect"
 import Dns from "node:dns"
 import { isIP } from "node:net"
 
@@ -50,14 +50,14 @@ export const warnOfLoopback = (
     : Effect.void
 
 /** Asks the resolver as `Net.connect` does. The left side of the result is an error message. */
-const ask = (host: string, done: (result: Either.Either<Found, string>) => void): void => {
-  if (!isName(host)) return done(Either.right([{ address: host, family: isIP(host) }]))
+const ask = (host: string, done: (result: Result.Result<Found, string>) => void): void => {
+  if (!isName(host)) return done(Result.succeed([{ address: host, family: isIP(host) }]))
   const hints = process.platform === "win32" ? 0 : Dns.ADDRCONFIG
-  const failed = (why: string) => done(Either.left(`cannot look up ${host}: ${why}`))
+  const failed = (why: string) => done(Result.fail(`cannot look up ${host}: ${why}`))
   try {
     Dns.lookup(host, { all: true, hints }, (error, found) => {
       if (error) failed(error.code ?? error.message)
-      else done(Either.right(found))
+      else done(Result.succeed(found))
     })
   } catch {
     failed("it is not a valid name")
@@ -66,7 +66,7 @@ const ask = (host: string, done: (result: Either.Either<Found, string>) => void)
 
 /** Looks up `host` once, and waits as long as the resolver needs. Fails with an error message. */
 export const lookUp = (host: string): Effect.Effect<Found, string> =>
-  Effect.async((resume) => ask(host, resume))
+  Effect.callback((resume) => ask(host, resume))
 
 /**
  * Returns a look-up of `host` to run before each attempt to connect. At most one request to the
@@ -77,11 +77,11 @@ export const repeated = (host: string): Effect.Effect<Found, string> => {
   let previous: Found | undefined
   let underWay: Deferred.Deferred<Found, string> | undefined
   const start = (): Deferred.Deferred<Found, string> => {
-    const answer = underWay = Deferred.unsafeMake<Found, string>(FiberId.none)
+    const answer = underWay = Deferred.makeUnsafe<Found, string>(FiberId.none)
     ask(host, (result) => {
       underWay = undefined
-      if (Either.isRight(result)) previous = result.right
-      Deferred.unsafeDone(answer, result)
+      if (Result.isSuccess(result)) previous = result.success
+      Deferred.doneUnsafe(answer, result)
     })
     return answer
   }
@@ -92,7 +92,7 @@ export const repeated = (host: string): Effect.Effect<Found, string> => {
         duration: previous === undefined ? FIRST_WAIT_MILLIS : REFRESH_WAIT_MILLIS,
         onTimeout: () => `the DNS lookup of ${host} takes more than ${FIRST_WAIT_MILLIS} ms`
       }),
-      Effect.catchAll((why) => previous === undefined ? Effect.fail(why) : Effect.succeed(previous))
+      Effect.catch((why) => previous === undefined ? Effect.fail(why) : Effect.succeed(previous))
     )
   )
 }

@@ -62,7 +62,7 @@ const greet = (
       handshakeMillis: TcpLink.DIAL_LIMIT_MILLIS,
       pingMillis: TcpConnection.PING_MILLIS
     }
-    return yield* Effect.async<Answer, string>((resume) => {
+    return yield* Effect.callback<Answer, string>((resume) => {
       const connection = TcpConnection.open(Transport.connect(parsed, found, tls), timeLimits, {
         payload: (payload) => {
           const lineage = Handshake.decodeLineage(payload)

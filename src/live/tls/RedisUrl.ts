@@ -2,7 +2,7 @@
  * Where a Redis port is, as users write it: `host:port`, or `redis://user:password@host:port/0`
  * with all but the host optional. `rediss://` is the same with TLS.
  */
-import { Array as Arrays, Either, Option } from "effect"
+import { Array as Arrays, Option, Result } from "effect"
 import * as Members from "../../service/Members.js"
 import type { Address, Credentials } from "../RedisClient.js"
 import * as HostName from "../tcp/HostName.js"
@@ -42,9 +42,9 @@ const problemOf = (text: string): string => {
   }
   return /@|:\/\//.test(text)
     ? `the URL is not like ${FORM}. Write "%" in a password as "%25"`
-    : Either.match(Members.parseAddress(text), {
-      onLeft: (why) => why,
-      onRight: () => `"${text}" is not host:port. Separate several addresses by commas`
+    : Result.match(Members.parseAddress(text), {
+      onFailure: (why) => why,
+      onSuccess: () => `"${text}" is not host:port. Separate several addresses by commas`
     })
 }
 
@@ -53,13 +53,13 @@ const read = (text: string): Option.Option<RedisUrl> =>
     const parts = URL_PARTS.exec(text)
     if (parts === null) {
       if (/@|^rediss?:\/\//i.test(text)) return yield* Option.none()
-      return yield* Either.getRight(Members.parseAddress(text))
+      return yield* Result.getSuccess(Members.parseAddress(text))
     }
     const [, scheme, user = "", password = "", place = "", database = ""] = parts
     const hasPort = !/^([^:]+|\[.*\])$/.test(place)
     const decode = Option.liftThrowable(decodeURIComponent)
     return {
-      ...yield* Either.getRight(Members.parseAddress(hasPort ? place : `${place}:${DEFAULT_PORT}`)),
+      ...yield* Result.getSuccess(Members.parseAddress(hasPort ? place : `${place}:${DEFAULT_PORT}`)),
       isTls: scheme!.toLowerCase() === "rediss",
       ...(user === "" ? {} : { user: yield* decode(user) }),
       ...(password === "" ? {} : { password: yield* decode(password) }),
@@ -68,10 +68,10 @@ const read = (text: string): Option.Option<RedisUrl> =>
   })
 
 /** The left side of the result is an error message. It never quotes a password. */
-export const parse = (text: string): Either.Either<RedisUrl, string> =>
+export const parse = (text: string): Result.Result<RedisUrl, string> =>
   split(text).filter((each) => Option.isSome(read(each))).length > 1
-    ? Either.left("there are several addresses, but only one can be used. Leave the others out")
-    : Either.fromOption(
+    ? Result.fail("there are several addresses, but only one can be used. Leave the others out")
+    : Result.fromOption(
       Option.filter(read(text.trim()), ({ host }) => HostName.isValid(host)),
       () => problemOf(text.trim())
     )
@@ -87,16 +87,16 @@ const split = (text: string): ReadonlyArray<string> =>
 export type List = Arrays.NonEmptyReadonlyArray<RedisUrl>
 
 /** Reads addresses that are separated as in `Members.split`. */
-export const parseList = (text: string): Either.Either<List, string> => {
+export const parseList = (text: string): Result.Result<List, string> => {
   const texts = split(text)
-  if (!Arrays.isNonEmptyReadonlyArray(texts)) {
-    return Either.left("give an address, such as cache-0:6379")
+  if (!Arrays.isReadonlyArrayNonEmpty(texts)) {
+    return Result.fail("give an address, such as cache-0:6379")
   }
   const unreadable = texts.filter((each) => Option.isNone(read(each)))
   // The parts before an "@" may be pieces of a password that has a comma.
   const wrong = unreadable.find((each) => each.includes("@")) ?? unreadable[0]
-  if (wrong !== undefined) return Either.left(problemOf(wrong))
-  return Either.all(Arrays.map(texts, parse))
+  if (wrong !== undefined) return Result.fail(problemOf(wrong))
+  return Result.all(Arrays.map(texts, parse))
 }
 
 /** What is given beside a URL. */

@@ -3,7 +3,7 @@
  * ignores much that is wrong with them, such as a list of authorities that is cut off, and explains
  * the rest badly. No message quotes a file, because it may hold a private key.
  */
-import { Effect, Either, Struct } from "effect"
+import { Effect, Result, Struct } from "effect"
 import { createPrivateKey, X509Certificate } from "node:crypto"
 import { stat } from "node:fs/promises"
 import * as Tls from "node:tls"
@@ -87,19 +87,19 @@ const textOf = (what: string, path: string | undefined, text: string | undefined
 const certificatesOf = (
   text: string,
   where: string
-): Either.Either<ReadonlyArray<X509Certificate>, string> => {
+): Result.Result<ReadonlyArray<X509Certificate>, string> => {
   const blocks = text.match(CERTIFICATE)
   if (blocks === null) {
-    return Either.left(`${where} has no certificate. Use a PEM file, with "BEGIN CERTIFICATE"`)
+    return Result.fail(`${where} has no certificate. Use a PEM file, with "BEGIN CERTIFICATE"`)
   }
-  return Either.try({
+  return Result.try({
     try: () => blocks.map((block) => new X509Certificate(block)),
     catch: () => `${where} has a certificate that is truncated or corrupt. Copy the file again`
   })
 }
 
 const keyOf = (text: string, where: string, passphrase = "") =>
-  Either.try({
+  Result.try({
     try: () => createPrivateKey({ key: text, passphrase }),
     catch: () =>
       !text.includes("ENCRYPTED")
@@ -116,14 +116,14 @@ const checkPair = (
   cert: string,
   key: string
 ) =>
-  Either.gen(function*() {
+  Result.gen(function*() {
     const chain = yield* certificatesOf(cert, `the TLS certificate file ${certFile}`)
     if (!chain[0]!.checkPrivateKey(yield* keyOf(key, `the TLS key file ${keyFile}`, passphrase))) {
-      return yield* Either.left(
+      return yield* Result.fail(
         `the TLS key in ${keyFile} does not belong to the first certificate in ${certFile}`
       )
     }
-    yield* Either.try({
+    yield* Result.try({
       try: () => Tls.createSecureContext({ cert, key, passphrase }),
       catch: (cause) =>
         `OpenSSL refuses the certificate in ${certFile}: ${(cause as Error).message}`
@@ -135,11 +135,11 @@ const checkPair = (
   })
 
 export const isUsable = (settings: Tls.SecureContextOptions): boolean =>
-  Either.isRight(Either.try(() => Tls.createSecureContext(settings)))
+  Result.isSuccess(Result.try(() => Tls.createSecureContext(settings)))
 
 /** TlsOptions.ts has checked each alone. Only these two depend on others. */
-const checkSettings = (settings: Tls.SecureContextOptions): Either.Either<unknown, string> =>
-  Either.try({
+const checkSettings = (settings: Tls.SecureContextOptions): Result.Result<unknown, string> =>
+  Result.try({
     try: () => (settings.pfx ?? settings.secureProtocol) && Tls.createSecureContext(settings),
     catch: (cause) =>
       `the TLS options conflict (${(cause as Error).message}). Check that \`passphrase\` ` +
@@ -154,7 +154,7 @@ export const read = (files: Given): Effect.Effect<Contents, string> =>
     const ca = yield* textOf("TLS authorities", files.caFile, files.ca)
     const where = files.ca === undefined ? `the TLS CA file ${files.caFile}` : "`ca`"
     if (ca !== undefined) yield* certificatesOf(ca, where)
-    const settings = Struct.pick(files, ...CONTEXT_SETTINGS) as Tls.SecureContextOptions
+    const settings = Struct.pick(files, [...CONTEXT_SETTINGS]) as Tls.SecureContextOptions
     yield* checkSettings(settings)
     const context: Tls.SecureContextOptions = { ...settings, ca, cert, key }
     if (cert === undefined && key === undefined) {

@@ -1,6 +1,5 @@
 /** Computes the digest of a replica in the background, one at a time. */
-import type { Scope } from "effect"
-import { Cause, Effect, FiberHandle } from "effect"
+import { Cause, Clock, Effect, FiberHandle, type Scope } from "effect"
 import * as Background from "../../service/Background.js"
 import type { SnapshotPace } from "../SnapshotPace.js"
 import * as Ticker from "../Ticker.js"
@@ -26,7 +25,7 @@ export const make = (
   isBehind: () => boolean
 ): Effect.Effect<Digester, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const clock = yield* Effect.clock
+    const clock = yield* Clock.Clock
     const fork = yield* FiberHandle.makeRuntime<never>()
     let current: Iterator<number, string> | undefined
     const cancel = (): void => {
@@ -49,7 +48,7 @@ export const make = (
           yield* Effect.sleep(Math.min(REST_FACTOR * micros / 1_000, REST_LIMIT_MILLIS))
           micros = 0
         }
-      }).pipe(Effect.catchAllDefect((defect) =>
+      }).pipe(Effect.catchDefect((defect) =>
         Effect.as(
           Effect.logError(
             "this node cannot hash its data to compare the replicas, please report this bug",

@@ -8,7 +8,7 @@ import * as Ticker from "../Ticker.js"
  * The core does not see a deferred fsync. Its wait counts from the first call after the write. The
  * time behind earlier writes does not count, because a slow disk that works may have a long queue.
  */
-export const make = ({ watchSync }: Storage["Type"]): (state: State) => number => {
+export const make = ({ watchSync }: Storage["Service"]): (state: State) => number => {
   let isSynced: (() => boolean) | undefined
   let since = 0
   let last = { persistedSeq: 0, now: 0 }

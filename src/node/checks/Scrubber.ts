@@ -2,8 +2,7 @@
  * Finds files that have rotted while the node runs, and replaces them by a snapshot of the state in
  * memory. Otherwise the damage would show only at the next start, when that state is gone.
  */
-import type { Scope } from "effect"
-import { Cause, Effect, Exit, FiberSet } from "effect"
+import { Cause, Effect, Exit, FiberSet, type Scope, Semaphore } from "effect"
 import type { Index } from "../../raft/EntryId.js"
 import type { State } from "../../raft/State.js"
 import type { CheckMode, FileChecks } from "../../service/Storage.js"
@@ -50,7 +49,7 @@ const repair = ({ state, submit }: Parts, upTo: Index): Work =>
     while (state().applied < upTo) {
       // If the log was cut back meanwhile, an idle cluster needs the entries of timed reads.
       if (state().applied === state().log.last) {
-        yield* Effect.async((resume) =>
+        yield* Effect.callback((resume) =>
           submit({ _tag: "Read", mode: "timed", answer: () => resume(Effect.void) })
         )
       }
@@ -58,7 +57,7 @@ const repair = ({ state, submit }: Parts, upTo: Index): Work =>
     }
     // A request is also answered by a snapshot that had begun before it.
     const outcome = yield* Effect.repeat(
-      Effect.async<SnapshotOutcome>((resume) =>
+      Effect.callback<SnapshotOutcome>((resume) =>
         submit({ _tag: "Snapshot", isRepair: true, answer: (each) => resume(Effect.succeed(each)) })
       ),
       { while: (each) => each._tag === "SnapshotTaken" && each.index < upTo }
@@ -84,7 +83,7 @@ const scrub = (parts: Parts, part: Part, mode: CheckMode): Work =>
       : latest.id.index
     yield* repair(parts, upTo)
   }).pipe(
-    Effect.catchAllDefect((defect) =>
+    Effect.catchDefect((defect) =>
       Effect.logError(
         "this node cannot check its files for corruption, please report this bug",
         Cause.die(defect)
@@ -100,7 +99,7 @@ export const make = (
   Effect.gen(function*() {
     const fork = yield* FiberSet.makeRuntime<Scope.Scope>()
     // A repair of the log waits for commits, and those may wait for a sound snapshot.
-    const locks = { snapshot: yield* Effect.makeSemaphore(1), log: yield* Effect.makeSemaphore(1) }
+    const locks = { snapshot: yield* Semaphore.make(1), log: yield* Semaphore.make(1) }
     const thorough = Effect.forEach(ALL_PARTS, (part) => scrub(parts, part, "thorough"))
     const quick = (part: Part): Work => locks[part].withPermits(1)(scrub(parts, part, "quick"))
     fork(Effect.forever(Effect.delay(thorough, intervalMillis)))

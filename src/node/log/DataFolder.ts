@@ -27,31 +27,31 @@ const FORMAT_VERSION = 2
 
 const Id = Schema.String.pipe(Schema.pattern(/^[0-9a-f]{16}$/))
 
-const Contents = Schema.parseJson(Schema.Struct({
+const Contents = Schema.fromJsonString(Schema.Struct({
   format: Schema.Literal(FORMAT_VERSION),
   clusterId: Id,
   nodeId: Schema.String,
   members: Schema.Record({ key: Schema.String, value: Schema.String }),
   incarnation: Id,
-  start: Schema.NonNegativeInt,
+  start: Schema.Natural,
   /**
    * The processes that opened the folder last (wire/Lineage.ts). Older versions drop the field when
    * they count a start, so the last id is always that of `start`.
    */
-  processes: Schema.optionalWith(Schema.Array(Id), { exact: true }),
+  processes: Schema.optionalKey(Schema.Array(Id)),
   /**
    * After hearing from a leader, the node promises to grant no vote for this long (`VotePromise`).
    * Absent in a new folder, and in files from raftcache's first release, which has no such promise.
    */
-  votePromiseMillis: Schema.optionalWith(Schema.NonNegativeInt, { exact: true }),
+  votePromiseMillis: Schema.optionalKey(Schema.Natural),
   /** `Disk.bootId` when the folder was last opened. Absent if it was unknown. */
-  bootId: Schema.optionalWith(Schema.String, { exact: true }),
+  bootId: Schema.optionalKey(Schema.String),
   /** Whether the node has synced its whole log and stopped since the folder was last opened. */
-  isClosed: Schema.optionalWith(Schema.Boolean, { exact: true }),
+  isClosed: Schema.optionalKey(Schema.Boolean),
   /** Whether the end of the log may be missing; see `Recovered` in service/Storage.ts. */
-  mayLackEntries: Schema.optionalWith(Schema.Boolean, { exact: true }),
+  mayLackEntries: Schema.optionalKey(Schema.Boolean),
   /** Set by NewCluster.ts; see `Recovered` in service/Storage.ts. */
-  bumpIndexTo: Schema.optionalWith(Schema.NonNegativeInt, { exact: true })
+  bumpIndexTo: Schema.optionalKey(Schema.Natural)
 }))
 
 /** Contents of the identity file. `start` counts successful openings. */
@@ -129,7 +129,7 @@ export const unopened = (
 
 /** Generates a random id of 16 hex digits, such as the incarnation of a new folder. */
 export const drawIncarnation = Effect.map(
-  Effect.replicateEffect(Random.nextIntBetween(0, 0x1_0000), 4),
+  Effect.replicateEffect(Random.nextIntBetween(0, 0x1_0000, { halfOpen: true }), 4),
   (words) => words.map((word) => word.toString(16).padStart(4, "0")).join("")
 )
 

@@ -6,8 +6,7 @@
  * A batch holds what the disk writes in about half a second. A node may be many megabytes ahead of
  * a slow disk. In one batch, they would look like a hang, and hold up a graceful shutdown.
  */
-import type { Clock, Scope } from "effect"
-import { Deferred, Effect, Exit } from "effect"
+import { Clock, Deferred, Effect, Exit, type Scope } from "effect"
 import type { Write } from "../../raft/Action.js"
 import { sizeBytes } from "../../raft/Entry.js"
 import { defaultLimits } from "../../raft/Limits.js"
@@ -19,7 +18,7 @@ import { UnsyncedLimit } from "./UnsyncedLimit.js"
 const LEAST_BATCH_BYTES = defaultLimits.inflightBytes
 
 export class DiskWriter {
-  readonly #storage: Storage["Type"]
+  readonly #storage: Storage["Service"]
   readonly #clock: Clock.Clock
   readonly #limit = new UnsyncedLimit()
   readonly #durable: (seq: number) => void
@@ -30,7 +29,7 @@ export class DiskWriter {
   #closed = (): void => {}
 
   constructor(
-    storage: Storage["Type"],
+    storage: Storage["Service"],
     clock: Clock.Clock,
     durable: (seq: number) => void,
     failure: Deferred.Deferred<never, StorageError>
@@ -52,7 +51,7 @@ export class DiskWriter {
   }
 
   /** Starts no further batch, and returns when the current one is written. */
-  readonly close: Effect.Effect<void> = Effect.async((resume) => {
+  readonly close: Effect.Effect<void> = Effect.callback((resume) => {
     this.#isClosed = true
     this.#closed = () => resume(Effect.void)
     if (!this.#isWriting) this.#closed()
@@ -72,7 +71,7 @@ export class DiskWriter {
         this.#durable(last.seq)
       } else {
         this.#isClosed = true
-        Deferred.unsafeDone(this.#failure, Exit.failCause(exit.cause))
+        Deferred.doneUnsafe(this.#failure, Exit.failCause(exit.cause))
       }
       if (this.#isClosed) this.#closed()
       else this.#writeNext()
@@ -102,12 +101,12 @@ export class DiskWriter {
  * last write in the batch.
  */
 export const make = (
-  storage: Storage["Type"],
+  storage: Storage["Service"],
   durable: (seq: number) => void
 ): Effect.Effect<DiskWriter, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.zipWith(
-      Effect.clock,
+      Clock.Clock,
       Deferred.make<never, StorageError>(),
       (clock, failure) => new DiskWriter(storage, clock, durable, failure)
     ),

@@ -52,7 +52,7 @@ export const layer = (nodeId: string): Layer.Layer<Storage> =>
         },
         releaseLog: () => {},
         persist: (_, done) => done(Exit.void),
-        readEntries: () => Effect.dieMessage("a node without a disk must keep its whole log"),
+        readEntries: () => Effect.die(new Error("a node without a disk must keep its whole log")),
         snapshots: noSnapshots,
         knownPeers: noKnownPeers,
         votePromise: noVotePromise,

@@ -20,7 +20,7 @@ type Framed = Pick<Segment, "file" | "salt" | "sizeBytes">
 
 /** Returns the offset of the first frame that is damaged. */
 const firstDamage = (
-  disk: Disk["Type"],
+  disk: Disk["Service"],
   { file, salt, sizeBytes }: Framed,
   mode: CheckMode
 ): Effect.Effect<number | undefined, DiskError> =>
@@ -50,14 +50,14 @@ const firstDamage = (
   })
 
 const check = (
-  disk: Disk["Type"],
+  disk: Disk["Service"],
   framed: Framed,
   mode: CheckMode
 ): Effect.Effect<string | undefined> => {
   const where = `${framed.file} in the data folder ${disk.location}`
   return firstDamage(disk, framed, mode).pipe(
     Effect.map((at) => at === undefined ? undefined : `${where} is damaged, from byte ${at} on`),
-    Effect.catchAll(({ cause, reason }) => {
+    Effect.catch(({ cause, reason }) => {
       const message = `${where} cannot be read (${StorageFailure.describe(cause)})`
       return reason === "Failed" || reason === "NotFound"
         ? Effect.succeed(message)
@@ -66,7 +66,7 @@ const check = (
   )
 }
 
-export const make = (disk: Disk["Type"], clusterId: string, writer: LogWriter): FileChecks => ({
+export const make = (disk: Disk["Service"], clusterId: string, writer: LogWriter): FileChecks => ({
   snapshot: (snapshot, mode) => {
     const [file, salt] = [
       SnapshotFiles.fileOf(snapshot),

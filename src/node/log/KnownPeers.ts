@@ -11,7 +11,7 @@
  * A failure to write this file does not affect the log. A new peer that could not be recorded is
  * rejected and may try again. A known peer is admitted even if the disk is full or hangs.
  */
-import { Effect, Fiber, Schema } from "effect"
+import { Effect, Fiber, Schema, Semaphore } from "effect"
 import type { DiskError } from "../../service/Disk.js"
 import { Disk } from "../../service/Disk.js"
 import type { Admission, KnownPeers, StorageError } from "../../service/Storage.js"
@@ -38,10 +38,10 @@ export const RECORD_WAIT_MILLIS = 1_000
 const KnownPeer = Schema.Struct({
   id: Schema.String,
   incarnation: Schema.String,
-  standing: Schema.Literal("Met", "Member", "Left"),
+  standing: Schema.Literals(["Met", "Member", "Left"]),
   /** The lineage of the last process that was admitted. The files of 0.1.0 have none. */
   lineage: Schema.optional(
-    Schema.Struct({ start: Schema.NonNegativeInt, processes: Schema.Array(Schema.String) })
+    Schema.Struct({ start: Schema.Natural, processes: Schema.Array(Schema.String) })
   ),
   /** Whether an old copy of the folder has connected since. */
   wentBack: Schema.optional(Schema.Literal(true))
@@ -49,7 +49,7 @@ const KnownPeer = Schema.Struct({
 
 type KnownPeer = typeof KnownPeer.Type
 
-const Contents = Schema.parseJson(Schema.Struct({
+const Contents = Schema.fromJsonString(Schema.Struct({
   format: Schema.Literal(FORMAT_VERSION),
   /** Index and members of the latest committed configuration that this file reflects. */
   settledIndex: Schema.Int,
@@ -69,7 +69,7 @@ export const make = (
   Effect.gen(function*() {
     const disk = yield* Disk
     const file = new PeersFile(disk, yield* load(disk))
-    const exclusively = (yield* Effect.makeSemaphore(1)).withPermits(1)
+    const exclusively = (yield* Semaphore.make(1)).withPermits(1)
     /** By peer: the last process that was admitted while its record still waits for the disk. */
     const unrecorded = new Map<string, Lineage.Lineage>()
 
@@ -84,10 +84,10 @@ export const make = (
       const recordOrGoOn = Effect.gen(function*() {
         const forget = Effect.sync(() => unrecorded.get(id) === lineage && unrecorded.delete(id))
         const whole = Effect.uninterruptible(exclusively(Effect.ensuring(record, forget)))
-        const recording = yield* Effect.fork(whole)
+        const recording = yield* Effect.forkChild(whole)
         yield* Effect.timeoutOption(Fiber.await(recording), RECORD_WAIT_MILLIS)
         const decision = yield* decideNow
-        const mayGoOn = recording.unsafePoll() === null &&
+        const mayGoOn = recording.pollUnsafe() === null &&
           decision !== "New" && decision.admission === admitted &&
           descends(lineage, unrecorded.get(id) ?? lineage)
         if (!mayGoOn) return yield* Fiber.join(recording)
@@ -120,10 +120,10 @@ const descends = (lineage: Lineage.Lineage, from: Lineage.Lineage): boolean =>
 
 /** The contents of the file, and their changes. Only one change may be in progress. */
 class PeersFile {
-  readonly #disk: Disk["Type"]
+  readonly #disk: Disk["Service"]
   #contents: Contents
 
-  constructor(disk: Disk["Type"], contents: Contents) {
+  constructor(disk: Disk["Service"], contents: Contents) {
     this.#disk = disk
     this.#contents = contents
   }
@@ -151,7 +151,7 @@ class PeersFile {
   update(changed: KnownPeer): Effect.Effect<void> {
     const peers = this.#contents.peers.map((known) => known.id === changed.id ? changed : known)
     const next = { ...this.#contents, peers }
-    return Effect.catchAll(this.#save(next), ({ message }) => {
+    return Effect.catch(this.#save(next), ({ message }) => {
       this.#contents = next
       return Effect.logWarning(message)
     })
@@ -202,7 +202,7 @@ const decide = (
 }
 
 /** Reads the file, which does not exist before the first write. */
-const load = (disk: Disk["Type"]): Effect.Effect<Contents, DiskError | StorageError> =>
+const load = (disk: Disk["Service"]): Effect.Effect<Contents, DiskError | StorageError> =>
   Effect.gen(function*() {
     if (!(yield* disk.list).includes(FILE)) return noPeers
     return yield* TextFile.read(disk, FILE, FORMAT_VERSION, Contents)

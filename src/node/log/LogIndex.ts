@@ -65,7 +65,7 @@ export class LogIndex {
   }
 
   /** Reads the extents at the same time, because on a busy node each wait takes a whole turn. */
-  read(disk: Disk["Type"], from: Index, wantedBytes: number = 0): Reading {
+  read(disk: Disk["Service"], from: Index, wantedBytes: number = 0): Reading {
     return Effect.suspend(() => {
       const [first, ...more] = this.#extentsFrom(from, wantedBytes)
       if (first === undefined) return Effect.succeed([])
@@ -105,7 +105,7 @@ export class LogIndex {
   }
 }
 
-const readExtent = (disk: Disk["Type"], extent: Extent): Reading => {
+const readExtent = (disk: Disk["Service"], extent: Extent): Reading => {
   const bytes = new Uint8Array(extent.end - extent.offset)
   return disk.readPart(extent.file, extent.offset, bytes).pipe(
     Effect.mapError(({ cause }) =>
@@ -116,7 +116,7 @@ const readExtent = (disk: Disk["Type"], extent: Extent): Reading => {
 }
 
 const entriesIn = (
-  { location }: Disk["Type"],
+  { location }: Disk["Service"],
   { end, file, first, last, offset, salt }: Extent,
   bytes: Uint8Array
 ): Reading => {

@@ -4,7 +4,7 @@
  * (Recovery.ts), so that both always agree. If the log is damaged, the records before the damage
  * are reported as well.
  */
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import type { HardState } from "../../raft/Action.js"
 import type { Configuration } from "../../raft/Configuration.js"
 import type { Entry } from "../../raft/Entry.js"
@@ -57,7 +57,7 @@ export interface IntactLog {
 export interface Survey {
   readonly folder: DataFolder.DataFolder
   readonly segments: ReadonlyArray<Segment>
-  readonly outcome: Either.Either<IntactLog, StorageError>
+  readonly outcome: Result.Result<IntactLog, StorageError>
 }
 
 /**
@@ -110,8 +110,8 @@ export const make = (visit: Visit): Effect.Effect<Survey, DiskError | StorageErr
       return { configuration, hardState, snapshot: found, ...rest }
     })
     const outcome = yield* found.pipe(
-      Effect.map(Either.right),
-      Effect.catchTag("StorageError", (error) => Effect.succeed(Either.left(error)))
+      Effect.map(Result.succeed),
+      Effect.catchTag("StorageError", (error) => Effect.succeed(Result.fail(error)))
     )
     return { folder, segments, outcome }
   })

@@ -19,7 +19,7 @@ export const textOf = (file: string, offset: number, end: Uint8Array): string =>
   `${file} ${offset} ${end.length} ${crc32(end)}\n`
 
 /** Removes a mark that has lapsed, and fails for any other mark, also for an incomplete one. */
-export const check = (disk: Disk["Type"]): Effect.Effect<void, DiskError | StorageError> =>
+export const check = (disk: Disk["Service"]): Effect.Effect<void, DiskError | StorageError> =>
   Effect.gen(function*() {
     const text = new TextDecoder().decode(yield* disk.read(FILE))
     const [, file = "", offset, length] = /^(\S+) (\d{1,15}) (\d{1,4}) /.exec(text) ?? []

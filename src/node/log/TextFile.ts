@@ -13,11 +13,11 @@ import * as StorageFailure from "./StorageFailure.js"
 /** Name of the temporary file that is written before it replaces `file`. */
 export const temporaryOf = (file: string): string => `${file}.new`
 
-const Format = Schema.parseJson(Schema.Struct({ format: Schema.Number }))
+const Format = Schema.fromJsonString(Schema.Struct({ format: Schema.Number }))
 
 /** Reads `file`. Fails if it is missing, damaged or in another format. */
 export const read = <A>(
-  disk: Disk["Type"],
+  disk: Disk["Service"],
   file: string,
   formatVersion: number,
   contents: Schema.Schema<A, string>
@@ -29,7 +29,7 @@ export const read = <A>(
     const corrupt = (why: string) => StorageFailure.corrupt(location, file, why)
     if (text !== render(line)) return yield* corrupt("the checksum of the file is wrong")
     const decode = <A>(schema: Schema.Schema<A, string>) =>
-      Effect.mapError(Schema.decode(schema)(line), ({ message }) => corrupt(message))
+      Effect.mapError(Schema.decodeEffect(schema)(line), ({ message }) => corrupt(message))
     const { format } = yield* decode(Format)
     if (format !== formatVersion) return yield* StorageFailure.otherFormat(location, file, format)
     return yield* decode(contents)
@@ -37,14 +37,14 @@ export const read = <A>(
 
 /** Replaces `file`. Returns when the new contents are durable. */
 export const write = <A>(
-  disk: Disk["Type"],
+  disk: Disk["Service"],
   file: string,
   contents: Schema.Schema<A, string>,
   value: A
 ): Effect.Effect<void, DiskError> =>
   Effect.gen(function*() {
     const temporary = temporaryOf(file)
-    const line = yield* Effect.orDie(Schema.encode(contents)(value))
+    const line = yield* Effect.orDie(Schema.encodeEffect(contents)(value))
     // Remove the file that an interrupted attempt has left.
     if ((yield* disk.list).includes(temporary)) yield* disk.remove(temporary)
     yield* disk.append(temporary, new TextEncoder().encode(render(line)))

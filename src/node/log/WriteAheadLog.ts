@@ -7,8 +7,7 @@
  * This code accesses the disk only through the interface `Disk` (service/Disk.ts). It therefore
  * also runs, including recovery, on the simulated disk, which tears, loses and corrupts writes.
  */
-import type { Scope } from "effect"
-import { Effect, Layer } from "effect"
+import { Clock, Effect, Layer, type Scope, Semaphore } from "effect"
 import * as EntryIds from "../../raft/EntryId.js"
 import { Disk } from "../../service/Disk.js"
 import type { StorageError } from "../../service/Storage.js"
@@ -35,11 +34,11 @@ export interface Options extends DataFolder.Options {
 }
 
 export const layer = (options: Options): Layer.Layer<Storage, StorageError, Disk> =>
-  Layer.scoped(Storage, make(options))
+  Layer.effect(Storage, make(options))
 
 const make = (
   options: Options
-): Effect.Effect<Storage["Type"], StorageError, Disk | Scope.Scope> =>
+): Effect.Effect<Storage["Service"], StorageError, Disk | Scope.Scope> =>
   Effect.gen(function*() {
     const disk = yield* Disk
     const opened = yield* DataFolder.open(options)
@@ -54,8 +53,8 @@ const make = (
     const { base, snapshot } = beginning
     const tail: Tail = { formatVersion, hardState, lastIndex, beginning, segments }
     const limitBytes = options.segmentLimitBytes ?? Segment.LIMIT_BYTES
-    const runtime = yield* Effect.runtime<never>()
-    const clock = yield* Effect.clock
+    const runtime = yield* Effect.context<never>()
+    const clock = yield* Clock.Clock
     const writer = new LogWriter(disk, incarnation, tail, index, limitBytes, runtime, clock)
     // Ignore a failure: a folder that is not marked as closed is opened as after a crash.
     yield* Effect.addFinalizer(() =>
@@ -128,7 +127,7 @@ const hasLostEntries = (
 const makeIdentity = (opened: DataFolder.DataFolder) =>
   Effect.gen(function*() {
     const disk = yield* Disk
-    const writing = yield* Effect.makeSemaphore(1)
+    const writing = yield* Semaphore.make(1)
     let folder = opened
     return {
       current: () => folder,

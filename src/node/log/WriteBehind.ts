@@ -2,8 +2,7 @@
  * Writes a large file from two buffers: one is filled while the other is written. On a busy node
  * each wait for the disk takes a whole turn of the event loop, so each has to move megabytes.
  */
-import type { Scope } from "effect"
-import { Duration, Effect, Fiber } from "effect"
+import { Duration, Effect, Fiber, type Scope } from "effect"
 import type { Disk, DiskError } from "../../service/Disk.js"
 import { UnsyncedLimit } from "./UnsyncedLimit.js"
 
@@ -23,7 +22,7 @@ export interface WriteBehind {
 
 /** No write is under way once the scope has closed, so the file can then be removed. */
 export const make = (
-  disk: Disk["Type"],
+  disk: Disk["Service"],
   file: string,
   bufferBytes: number
 ): Effect.Effect<WriteBehind, never, Scope.Scope> =>
@@ -74,5 +73,5 @@ export const make = (
         }
       })
 
-    return { append, end: Effect.zipRight(flush, written) }
+    return { append, end: Effect.andThen(flush, written) }
   })

@@ -20,7 +20,7 @@ export const REMEMBERED_KEYS = 16_384
 const NOTHING: Footprint = { keys: [] }
 
 export class UnappliedKeys {
-  readonly #footprintOf: StateMachine["Type"]["footprint"]
+  readonly #footprintOf: StateMachine["Service"]["footprint"]
   readonly #entriesLimit: number
   readonly #keysLimit: number
   /** By key: the last examined entry that touches it. */
@@ -31,7 +31,7 @@ export class UnappliedKeys {
   /** The last examined entry. While the log has it, it also has those before it. */
   #examined: EntryId = EntryIds.zero
 
-  constructor(footprintOf: StateMachine["Type"]["footprint"], bounds?: Bounds) {
+  constructor(footprintOf: StateMachine["Service"]["footprint"], bounds?: Bounds) {
     this.#entriesLimit = bounds?.examinedEntries ?? EXAMINED_ENTRIES
     this.#keysLimit = bounds?.rememberedKeys ?? REMEMBERED_KEYS
     this.#footprintOf = footprintOf

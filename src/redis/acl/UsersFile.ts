@@ -3,7 +3,7 @@
  * file has a name, the hash that `raftcache hash-password` prints, and any rules (Rules.ts). Empty
  * lines, and lines that begin with "#", are ignored. One wrong line makes the whole file invalid.
  */
-import { Effect } from "effect"
+import { Effect, Semaphore } from "effect"
 import type { Grant } from "../../kv/acl/Permissions.js"
 import * as InputFile from "../../live/InputFile.js"
 import * as PasswordHash from "../state/PasswordHash.js"
@@ -108,7 +108,7 @@ export const read = ({ password, usersFile }: Sources): Effect.Effect<Users.User
       : yield* PasswordHash.make(new TextEncoder().encode(password))
     if (usersFile === undefined) return yield* usersOf(new Map(), ofDefault)
     // One at a time, so that an older state of the file cannot replace a newer one.
-    const oneAtATime = (yield* Effect.makeSemaphore(1)).withPermits(1)
+    const oneAtATime = (yield* Semaphore.make(1)).withPermits(1)
     const reload: Effect.Effect<Users.Users, string> = readFile(usersFile, ofDefault).pipe(
       Effect.map((users) => ({ ...users, reload })),
       oneAtATime

@@ -2,7 +2,7 @@
  * `RAFT MEMBERS`, `ADD`, `REMOVE`, `REPLACE`: show and change the members of the cluster through
  * any of its nodes. The leader carries out a change, whichever node receives the command.
  */
-import { Either } from "effect"
+import { Result } from "effect"
 import * as TypedText from "../../live/options/TypedText.js"
 import * as HostName from "../../live/tcp/HostName.js"
 import type { Membership, MembershipOutcome, Refused, Status } from "../../node/Node.js"
@@ -104,11 +104,11 @@ const change = (
   const add: Array<NewMember> = []
   for (const word of added) {
     const member = Members.parseMember(textOf(word))
-    if (Either.isLeft(member)) return `ERR ${TypedText.conceal(member.left)}`
-    if (!HostName.isValid(member.right.host)) {
-      return `ERR the host of ${member.right.id} is neither a name nor an IP address`
+    if (Result.isFailure(member)) return `ERR ${TypedText.conceal(member.failure)}`
+    if (!HostName.isValid(member.success.host)) {
+      return `ERR the host of ${member.success.id} is neither a name nor an IP address`
     }
-    add.push(Members.toNew(member.right))
+    add.push(Members.toNew(member.success))
   }
   return { add, remove: removed.map(textOf), expected }
 }

@@ -1,5 +1,5 @@
 /** The graceful shutdown of the Redis server (docs/operations.md#graceful-shutdown-and-restart). */
-import { Deferred, Effect, Exit, Option } from "effect"
+import { Clock, Deferred, Effect, Exit, Option } from "effect"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Bound } from "../../service/Socket.js"
 import type { Connection } from "./Connection.js"
@@ -45,7 +45,7 @@ export const close = (
 ): Effect.Effect<void> =>
   Effect.gen(function*() {
     const { handover, node, server: { waiters }, writes } = shared
-    const clock = yield* Effect.clock
+    const clock = yield* Clock.Clock
     const beganMillis = monotonicMillis(clock)
     const leftOf = (millis: number): number => beganMillis + millis - monotonicMillis(clock)
     const serveWhile = function*(isNeeded: () => boolean) {
@@ -63,7 +63,7 @@ export const close = (
     yield* serveWhile(() => [...connections].filter((each) => each.finishPipeline()).length > 0)
 
     const closed = yield* Deferred.make<void>()
-    listener.close(() => Deferred.unsafeDone(closed, Exit.void))
+    listener.close(() => Deferred.doneUnsafe(closed, Exit.void))
     for (const connection of connections) connection.dismiss()
     waiters.close()
     // A node that drains takes no more writes.

@@ -21,7 +21,7 @@ interface Connection extends Worker {
 
 export class ConnectionTurns {
   readonly #store: Pick<Store, "observers">
-  readonly #loop: EventLoop["Type"]
+  readonly #loop: EventLoop["Service"]
   /** The connections that wait for the end of an entry. */
   readonly #parked = new Set<Connection>()
   #ready: Array<Connection> = []
@@ -40,7 +40,7 @@ export class ConnectionTurns {
     applied: () => this.#resume()
   }
 
-  constructor(store: Pick<Store, "observers">, loop: EventLoop["Type"]) {
+  constructor(store: Pick<Store, "observers">, loop: EventLoop["Service"]) {
     this.#loop = loop
     this.#store = store
   }

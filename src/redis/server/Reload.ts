@@ -1,15 +1,14 @@
 /** Reads the users file and the certificates again on request, as the command does at SIGHUP. */
-import type { Scope } from "effect"
-import { Context, Effect, Option } from "effect"
+import { Context, Effect, Option, type Scope } from "effect"
 import * as Login from "../acl/Login.js"
 import type { Server } from "../commands/Command.js"
 import type { ClientTls } from "../tls/ClientTls.js"
 
 /** Only the command provides this: the signals of an application's process are its own. */
-export class ReloadRequests extends Context.Tag("raftcache/ReloadRequests")<ReloadRequests, {
+export class ReloadRequests extends Context.Service<ReloadRequests, {
   /** Waits for the next request. */
   readonly next: Effect.Effect<void>
-}>() {}
+}>()("raftcache/ReloadRequests") {}
 
 const reloadUsers = (server: Server): Effect.Effect<void> =>
   server.users.reload === undefined ? Effect.void : Effect.matchEffect(Login.reload(server), {

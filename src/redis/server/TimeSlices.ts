@@ -17,9 +17,9 @@ export class TimeSlices {
   #endsAtMillis = 0
   readonly #waiting: Array<() => void> = []
   #isScheduled = false
-  readonly #loop: EventLoop["Type"]
+  readonly #loop: EventLoop["Service"]
 
-  constructor(loop: EventLoop["Type"]) {
+  constructor(loop: EventLoop["Service"]) {
     this.#loop = loop
   }
 

@@ -27,9 +27,9 @@ interface Download {
   asked?: { readonly offset: number; readonly atMillis: number }
 }
 
-type Timers = Pick<EventLoop["Type"], "after" | "monotonicMillis">
+type Timers = Pick<EventLoop["Service"], "after" | "monotonicMillis">
 
-type TakeBackup = NonNullable<Node["Type"]["backup"]>
+type TakeBackup = NonNullable<Node["Service"]["backup"]>
 
 /** How long a backup waits for a disk that lacks entries which were committed before it. */
 export const DISK_WAIT_MILLIS = 5_000
@@ -41,7 +41,7 @@ export const DISK_WAIT_MILLIS = 5_000
 export const unlessDiskHangs =
   (
     take: TakeBackup,
-    node: Pick<Node["Type"], "state">,
+    node: Pick<Node["Service"], "state">,
     timers: Timers
   ): TakeBackup =>
   (answer) => {

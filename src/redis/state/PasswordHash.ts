@@ -54,7 +54,7 @@ const derive = (
 }
 
 export const make = (password: Uint8Array): Effect.Effect<PasswordHash> =>
-  Effect.async((resume) => {
+  Effect.callback((resume) => {
     const hash: PasswordHash = {
       costLog: COST_LOG,
       blockSize: BLOCK_SIZE,
@@ -65,7 +65,7 @@ export const make = (password: Uint8Array): Effect.Effect<PasswordHash> =>
     derive(password, hash, (key) =>
       resume(
         key === undefined
-          ? Effect.dieMessage("scrypt failed")
+          ? Effect.die(new Error("scrypt failed"))
           : Effect.succeed({ ...hash, key })
       ))
   })

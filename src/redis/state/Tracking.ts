@@ -49,7 +49,7 @@ const hasReadTooMuch = (caching: ClientCaching, count: number): boolean => {
 
 export class Tracking implements Observer {
   readonly #store: Store
-  readonly #loop: EventLoop["Type"]
+  readonly #loop: EventLoop["Service"]
   readonly #table: TrackingTable<ClientCaching>
   readonly #broadcasts = new Broadcasts()
   /** Connected clients that have ever sent CLIENT TRACKING ON. */
@@ -63,7 +63,7 @@ export class Tracking implements Observer {
   /** Whether `#evict` is scheduled to run again. */
   #isEvicting = false
 
-  constructor(store: Store, loop: EventLoop["Type"], limits = limitsOf(store.shares)) {
+  constructor(store: Store, loop: EventLoop["Service"], limits = limitsOf(store.shares)) {
     this.#loop = loop
     this.#store = store
     this.#table = new TrackingTable(limits)

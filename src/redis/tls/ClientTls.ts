@@ -2,7 +2,7 @@
  * TLS at the port for Redis clients. It is the same port as without TLS, because a node announces
  * one address. Certificates are replaced while the server runs; open connections are not affected.
  */
-import { Effect, Option, Struct } from "effect"
+import { Effect, Latch, Option, Struct } from "effect"
 import { logWarnings } from "../../live/NodeOptions.js"
 import * as SystemTime from "../../live/SystemTime.js"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
@@ -33,7 +33,7 @@ export const read = (tls: ServerTls): Effect.Effect<TlsFiles.Contents, string> =
     return Effect.fail("to verify clients, TLS needs their CA certificate (--tls-ca, caFile)")
   }
   return Effect.zipWith(
-    TlsFiles.read(Struct.omit(tls, "ca", "crl")),
+    TlsFiles.read(Struct.omit(tls, ["ca", "crl"])),
     ClientChecks.read(tls),
     (contents, checks) => ({ ...contents, context: { ...contents.context, ...checks } })
   )
@@ -64,7 +64,7 @@ export class ClientTls {
   #inUse: TlsFiles.Contents
   /** Why the files were refused when they were last read. */
   #problem: string | undefined
-  readonly #asked = Effect.unsafeMakeLatch()
+  readonly #asked = Latch.makeUnsafe()
   /** Makes `follow` read the files at once, even if they seem unchanged. */
   readonly reload: Effect.Effect<void> = this.#asked.open
 
@@ -99,7 +99,7 @@ export class ClientTls {
     let known: string | undefined
     const look = Effect.gen(this, function*() {
       const isAsked = Option.isSome(yield* Effect.timeoutOption(this.#asked.await, CHECK_MILLIS))
-      this.#asked.unsafeClose()
+      this.#asked.closeUnsafe()
       if (isAsked) this.#problem = undefined
       // Taken before the files are read, so that a change in between is noticed the next time.
       const version = yield* TlsFiles.versionOf(this.#options)
@@ -108,7 +108,7 @@ export class ClientTls {
       // Refused files are read again each time, so a certificate is taken when it becomes valid.
       known = version
     })
-    return Effect.forever(Effect.catchAll(look, (problem) => this.#report(problem)))
+    return Effect.forever(Effect.catch(look, (problem) => this.#report(problem)))
   }
 
   #replace(listener: Transport.Listener): Effect.Effect<void, string> {

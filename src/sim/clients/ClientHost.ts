@@ -2,7 +2,7 @@
  * A simulated machine without a node: its clock, and the processes that run on it one after
  * another. They reach the cluster as clients (SimClientNetwork.ts).
  */
-import { Effect, Exit, Logger, Random, Runtime, RuntimeFlags, Scope } from "effect"
+import { Clock, Effect, Exit, Logger, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import * as DeadFibers from "../engine/DeadFibers.js"
 import { SimClock } from "../engine/SimClock.js"
 import { SimScheduler } from "../engine/SimScheduler.js"
@@ -13,7 +13,7 @@ import type { ClockConditions } from "../faults/Scenario.js"
 export interface ClientProcess {
   readonly scheduler: SimScheduler
   /** Closes when the process is asked to stop. */
-  readonly scope: Scope.CloseableScope
+  readonly scope: Scope.Closeable
 }
 
 export interface Hooks {
@@ -78,11 +78,11 @@ export class ClientHost {
   run(program: Effect.Effect<void>): void {
     const seed = `${this.#world.scenario.seed}/${this.id}/${++this.#fibers}`
     const inside = program.pipe(
-      Effect.withClock(this.clock.service),
-      Effect.withRandom(Random.make(seed)),
+      Effect.provideService(Clock.Clock, this.clock.service),
+      Effect.provideService(Random.Random, Random.make(seed)),
       Effect.provide(Logger.replace(Logger.defaultLogger, this.#logger))
     )
-    Runtime.runFork(runtime)(inside, { scheduler: this.#process!.scheduler, immediate: false })
+    Effect.runForkWith(runtime)(inside, { scheduler: this.#process!.scheduler, immediate: false })
   }
 
   /** Ends the process at once. No finalizer runs, so the cluster is not told. */

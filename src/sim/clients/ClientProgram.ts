@@ -4,8 +4,7 @@
  * competes for a lease. When the faults have ended, one more write must succeed, and its change
  * must arrive.
  */
-import type { Scope } from "effect"
-import { Deferred, Effect, Either } from "effect"
+import { Clock, Deferred, Effect, Result, type Scope } from "effect"
 import type {
   Access,
   Answer,
@@ -90,7 +89,7 @@ export class ClientProgram {
 
   readonly run: Effect.Effect<void, never, Scope.Scope> = Effect.gen(this, function*() {
     const { access, dice, isOver } = this.#parts
-    const keeper = yield* LeaseKeeper.make(access, undefined, yield* Effect.clock)
+    const keeper = yield* LeaseKeeper.make(access, undefined, yield* Clock.Clock)
     // The row of a client that seldom writes and holds no lease ends while the client lives.
     const writeGapMillis = dice.oneOf([30, 100, 300, 4_000])
     const repeat = (work: Effect.Effect<unknown>, gapMillis: number) =>
@@ -117,7 +116,7 @@ export class ClientProgram {
   })
 
   /** Succeeds with whether the write was acknowledged. */
-  readonly #write: Effect.Effect<boolean> = Effect.async((resume) =>
+  readonly #write: Effect.Effect<boolean> = Effect.callback((resume) =>
     this.#add((isDone) => resume(Effect.succeed(isDone)))
   )
 
@@ -134,7 +133,7 @@ export class ClientProgram {
     })
   }
 
-  readonly #read: Effect.Effect<void> = Effect.async((resume) => {
+  readonly #read: Effect.Effect<void> = Effect.callback((resume) => {
     const { access, calls, dice } = this.#parts
     const mode = readModes[dice.below(readModes.length)]!
     const { ended } = calls.called(this.#caller, () => Counter.read, mode === "stale")
@@ -153,7 +152,7 @@ export class ClientProgram {
     )
   }
 
-  readonly #readNear: Effect.Effect<void> = Effect.async((resume) => {
+  readonly #readNear: Effect.Effect<void> = Effect.callback((resume) => {
     const { calls, near } = this.#parts
     const { cache, maxAgeMillis } = near!
     // The cache must not lag behind the feed either.
@@ -174,13 +173,13 @@ export class ClientProgram {
   })
 
   /** As a miss of another key does, this renews the proof without fetching the counter. */
-  readonly #proveNear: Effect.Effect<void> = Effect.async((resume) =>
+  readonly #proveNear: Effect.Effect<void> = Effect.callback((resume) =>
     void this.#parts.near!.cache.read({ ...QUERY, keys: [] }, () => resume(Effect.void))
   )
 
   /** Once it is open, the feed must outlive every node. */
   readonly #follow: Effect.Effect<void> = Effect.gen(this, function*() {
-    const opened = yield* Effect.async<Outcome<Feed>>((resume) =>
+    const opened = yield* Effect.callback<Outcome<Feed>>((resume) =>
       this.#parts.access.follow(
         Counter.KEY,
         { _tag: "AllKeys" },
@@ -191,7 +190,7 @@ export class ClientProgram {
     // Changes may lag behind the answers of this process, but not behind earlier changes.
     const follower: Caller = { ...this.#caller, seenIndex: 0 }
     while (true) {
-      const next = yield* Effect.async<Outcome<Changes>>((resume) =>
+      const next = yield* Effect.callback<Outcome<Changes>>((resume) =>
         opened.result.next((outcome) => resume(Effect.succeed(outcome)))
       )
       if (next._tag !== "Answered") return
@@ -208,7 +207,7 @@ export class ClientProgram {
   #publisher(): Effect.Effect<void> {
     const { access, messages } = this.#parts
     const next = messages.publisher()
-    return Effect.async((resume) => {
+    return Effect.callback((resume) => {
       const { acknowledged, text } = next()
       access.write(Command.encodeCall(Command.words("PUBLISH", CHANNEL, text)), ({ _tag }) => {
         if (_tag === "Done") acknowledged()
@@ -218,7 +217,7 @@ export class ClientProgram {
   }
 
   /** Ends when messages were lost. */
-  readonly #listen: Effect.Effect<void> = Effect.async((resume) => {
+  readonly #listen: Effect.Effect<void> = Effect.callback((resume) => {
     const { access, messages } = this.#parts
     let check: (text: string) => void
     const cancel = access.subscribe(Latin1.encode(CHANNEL), {
@@ -239,9 +238,9 @@ export class ClientProgram {
         ttlMillis,
         mode: "Wait"
       })
-      const token = yield* Effect.either(Deferred.await(lease.granted))
-      if (Either.isLeft(token)) return
-      const stopped = leases.began(number, LEASE, token.right, 1)
+      const token = yield* Effect.result(Deferred.await(lease.granted))
+      if (Result.isFailure(token)) return
+      const stopped = leases.began(number, LEASE, token.success, 1)
       const step = Effect.sleep(dice.between(1, WORK_MILLIS))
       const work = Effect.repeat(step, { times: dice.oneOf([0, 10, 100]), until: isOver })
       const working = Effect.raceFirst(Deferred.await(lease.lost), work)

@@ -5,7 +5,7 @@ import type { World } from "../engine/World.js"
 /** A refusal after this share of the timeout is due to neither a full queue nor a deadline. */
 const EARLY = { least: 0.2, most: 0.8 }
 
-export const watch = (world: World, node: Node["Type"]): Node["Type"] => {
+export const watch = (world: World, node: Node["Service"]): Node["Service"] => {
   const { marks, scenario: { disk, requestTimeoutMillis } } = world
   if (disk.bytesPerSecond === undefined) return node
   const write: typeof node.write = (command, answer, before, sender, hold) => {

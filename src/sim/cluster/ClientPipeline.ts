@@ -44,7 +44,7 @@ const BEHIND: ReadOutcome = { _tag: "Refused", reason: "Behind" }
 
 interface Server {
   readonly id: string
-  readonly node: Node["Type"]
+  readonly node: Node["Service"]
   readonly replica: Replica
 }
 

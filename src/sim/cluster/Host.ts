@@ -3,18 +3,7 @@
  * process runs the production node program, including its write-ahead log, on simulated services. A
  * crash ends the process at once; a stop asks it to shut down.
  */
-import {
-  Cause,
-  Effect,
-  Exit,
-  Layer,
-  Logger,
-  LogLevel,
-  Random,
-  Runtime,
-  RuntimeFlags,
-  Scope
-} from "effect"
+import { Cause, Clock, Effect, Exit, Layer, Logger, Random, References, Runtime, RuntimeFlags, Scope } from "effect"
 import { Node } from "../../node/Node.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
 import type { StorageError } from "../../service/Storage.js"
@@ -37,9 +26,9 @@ import * as SlowApplying from "./SlowApplying.js"
 interface NodeProcess {
   readonly start: Start
   readonly scheduler: SimScheduler
-  readonly scope: Scope.CloseableScope
+  readonly scope: Scope.Closeable
   readonly replica: Replica
-  node: Node["Type"] | undefined
+  node: Node["Service"] | undefined
   isStopping: boolean
   /** Whether another process starts as soon as this one has stopped. */
   mustRestart: boolean
@@ -67,7 +56,7 @@ export interface Hooks {
   readonly ended: (how: Ending) => void
   /** Returns a program that runs in each process of the node as soon as the node is up. */
   readonly program: (
-    node: Node["Type"],
+    node: Node["Service"],
     machine: Machine
   ) => Effect.Effect<void, never, Scope.Scope>
 }
@@ -166,7 +155,7 @@ export class Host {
   }
 
   /** The services of the node. Defined while the status is `Running` or `Stopping`. */
-  get node(): Node["Type"] | undefined {
+  get node(): Node["Service"] | undefined {
     return this.#nodeProcess?.node
   }
 
@@ -207,7 +196,7 @@ export class Host {
     this.disk.hasMisread = false
     this.#isPaused = false
     this.#become("Starting", "starts")
-    Runtime.runFork(runtime)(this.#program(nodeProcess), {
+    Effect.runForkWith(runtime)(this.#program(nodeProcess), {
       scheduler: nodeProcess.scheduler,
       immediate: false
     })
@@ -238,7 +227,7 @@ export class Host {
     const led = nodeProcess.node?.state().role === "Leader"
     this.#world.marks.hit("node stopped gracefully")
     this.#become("Stopping", "is asked to stop")
-    const close = Effect.zipRight(
+    const close = Effect.andThen(
       Scope.close(nodeProcess.scope, Exit.void),
       Effect.sync(() => {
         if (this.#nodeProcess !== nodeProcess) return
@@ -247,7 +236,7 @@ export class Host {
         this.#end("Down", "has stopped", "stopped")
       })
     )
-    Runtime.runFork(runtime)(this.#inside(close), {
+    Effect.runForkWith(runtime)(this.#inside(close), {
       scheduler: nodeProcess.scheduler,
       immediate: false
     })
@@ -325,7 +314,7 @@ export class Host {
         this.#onRunning()
       }
       const program = this.#hooks.program(service, machine)
-      yield* Scope.extend(program, nodeProcess.scope)
+      yield* Scope.provide(program, nodeProcess.scope)
       return yield* service.stopped
     })
     return this.#inside(Effect.matchCauseEffect(run, {
@@ -338,10 +327,10 @@ export class Host {
   #inside<A>(effect: Effect.Effect<A>): Effect.Effect<A> {
     const seed = `${this.#world.scenario.seed}/${this.id}/${this.#starts}`
     return effect.pipe(
-      Effect.withClock(this.clock.service),
-      Effect.withRandom(Random.make(seed)),
+      Effect.provideService(Clock.Clock, this.clock.service),
+      Effect.provideService(Random.Random, Random.make(seed)),
       Effect.provide(Logger.replace(Logger.defaultLogger, this.#logger)),
-      Logger.withMinimumLogLevel(LogLevel.Info)
+      Effect.provideService(References.MinimumLogLevel, "Info")
     )
   }
 
@@ -354,13 +343,13 @@ export class Host {
     cause: Cause.Cause<StorageError | { readonly _tag: "NetworkError" | "Removed" }>
   ): void {
     if (this.#nodeProcess !== nodeProcess) return
-    const failure = Cause.failureOption(cause)
+    const failure = Cause.findErrorOption(cause)
     if (failure._tag === "Some" && failure.value._tag === "Removed") {
       this.#oracles.members.removed(this.number)
       return this.#end("Removed", "has ended: it is no longer a member")
     }
     if (failure._tag === "None" || failure.value._tag !== "StorageError") {
-      if (Cause.isInterruptedOnly(cause)) return
+      if (Cause.hasInterruptsOnly(cause)) return
       this.#end("Lost", "has stopped because of an unexpected error")
       return this.#world.violate("no-defect", `${this.id} stopped: ${Cause.pretty(cause)}`)
     }

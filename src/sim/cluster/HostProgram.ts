@@ -2,7 +2,7 @@
  * Builds the production node program, including its write-ahead log, on a simulated disk and
  * network. The checks in sim/oracles observe its storage and its state machine.
  */
-import { Effect, Layer } from "effect"
+import { Clock, Effect, Layer } from "effect"
 import type { ReportApplied } from "../../node/ApplySteps.js"
 import * as WriteAheadLog from "../../node/log/WriteAheadLog.js"
 import { Node } from "../../node/Node.js"
@@ -134,16 +134,16 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     scrubMillis: scenario.audit?.scrubMillis,
     step: oracles.watchSteps(number, StepOracle.watch(stepOracles, Assertions.step))
   })
-  const setClock = Effect.map(Effect.clock, (clock) => {
+  const setClock = Effect.map(Clock.Clock, (clock) => {
     const { store } = replica.machine
     if (store !== undefined) store.ownClock = () => monotonicMillis(clock)
   })
   const started = Effect.map(
-    Effect.zipRight(setClock, node),
+    Effect.andThen(setClock, node),
     (each) =>
       timeouts.watch(pendingWrites.watch(queues.watch(OutcomeHash.watch(world.recorder, each))))
   )
-  return Layer.scoped(Node, Effect.map(started, (each) => AdmissionMarks.watch(world, each))).pipe(
+  return Layer.effect(Node, Effect.map(started, (each) => AdmissionMarks.watch(world, each))).pipe(
     Layer.provide(Layer.merge(ports, machine))
   )
 }

@@ -2,7 +2,7 @@
 import type { Node } from "../../node/Node.js"
 import type { Recorder } from "../engine/Recorder.js"
 
-export const watch = (recorder: Recorder, node: Node["Type"]): Node["Type"] => {
+export const watch = (recorder: Recorder, node: Node["Service"]): Node["Service"] => {
   const hashed = <Outcome>(answer: (outcome: Outcome) => void) => (outcome: Outcome): void => {
     recorder.mixValue(outcome)
     answer(outcome)

@@ -84,7 +84,7 @@ export const make = (
   highestLevel: number,
   oracles: Oracles,
   marks: Marks
-): StateMachine["Type"] => {
+): StateMachine["Service"] => {
   const { machine, machine: { store } } = replica
   return {
     apply: (command, index, featureLevel) => {

@@ -2,23 +2,23 @@
  * Makes a `Disk` layer from the operations of a simulated disk. `appendAndSync` calls `append` and
  * then `sync`, so that each can fail on its own, and a crash can happen between them.
  */
-import { Cause, Effect, Exit, Layer, Option, Runtime } from "effect"
+import { Cause, Effect, Exit, Layer, Option } from "effect"
 import type { DiskError } from "../../service/Disk.js"
 import { Disk } from "../../service/Disk.js"
 
 export const make = (
-  operations: Omit<Disk["Type"], "appendAndSync" | "appendWithoutSync">
+  operations: Omit<Disk["Service"], "appendAndSync" | "appendWithoutSync">
 ): Layer.Layer<Disk> =>
   Layer.effect(
     Disk,
-    Effect.map(Effect.runtime<never>(), (runtime) => {
+    Effect.map(Effect.context<never>(), (runtime) => {
       const run = (
         effect: Effect.Effect<void, DiskError>,
         done: (failure?: DiskError) => void
       ): void =>
-        void Runtime.runCallback(runtime)(effect, {
+        void Effect.runCallbackWith(runtime)(effect, {
           onExit: Exit.match({
-            onFailure: (cause) => done(Option.getOrThrow(Cause.failureOption(cause))),
+            onFailure: (cause) => done(Option.getOrThrow(Cause.findErrorOption(cause))),
             onSuccess: () => done()
           })
         })
@@ -26,7 +26,7 @@ export const make = (
       return {
         ...operations,
         appendAndSync: (file, bytes, done) =>
-          run(Effect.zipRight(append(file, bytes), sync(file)), done),
+          run(Effect.andThen(append(file, bytes), sync(file)), done),
         appendWithoutSync: (file, bytes, done) => run(append(file, bytes), done)
       }
     })

@@ -4,8 +4,7 @@
  * discards what was not synced. Nothing in it is random: the test decides which operations fail and
  * what survives a crash.
  */
-import type { Layer } from "effect"
-import { Effect } from "effect"
+import { Effect, type Layer } from "effect"
 import type { Disk } from "../../service/Disk.js"
 import { DiskError } from "../../service/Disk.js"
 import * as DiskLayer from "./DiskLayer.js"

@@ -3,8 +3,7 @@
  * based on a `MemoryDisk`, which distinguishes written from synced data; this class decides when
  * and how operations fail. The production write-ahead log runs on this disk.
  */
-import type { Layer } from "effect"
-import { Effect } from "effect"
+import { Effect, type Layer } from "effect"
 import * as Segment from "../../node/log/Segment.js"
 import type { Disk } from "../../service/Disk.js"
 import { DiskError } from "../../service/Disk.js"
@@ -385,7 +384,7 @@ export class SimDisk {
     run: () => Effect.Effect<A, DiskError>
   ): Effect.Effect<A, DiskError> {
     if (micros === 0) return Effect.suspend(run)
-    return Effect.async((resume) => {
+    return Effect.callback((resume) => {
       const power = this.#power
       const finish = (): void => {
         if (!this.#inFlight.delete(finish)) return

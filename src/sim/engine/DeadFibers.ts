@@ -8,14 +8,13 @@
  * copies of Effect in one program share it. `release` finds it there by its key. If a version of
  * Effect keeps the set elsewhere, the memory is not released, and a test detects that.
  */
-import type { Fiber } from "effect"
-import { FiberRef, GlobalValue } from "effect"
+import { type Fiber, FiberRef, GlobalValue } from "effect"
 import { SimScheduler } from "./SimScheduler.js"
 
 const GLOBAL_SCOPE = Symbol.for("effect/FiberScope/Global")
 
 interface GlobalScope {
-  readonly roots: Set<Fiber.RuntimeFiber<unknown, unknown>>
+  readonly roots: Set<Fiber.Fiber<unknown, unknown>>
 }
 
 const ownRoots = (): GlobalScope["roots"] =>

@@ -67,9 +67,8 @@ export class SimClock {
     this.#skewMillis = conditions.skewMillis
     this.errorMillis = { least: conditions.skewMillis, most: conditions.skewMillis }
     this.service = {
-      [Clock.ClockTypeId]: Clock.ClockTypeId,
-      unsafeCurrentTimeMillis: () => this.#wallMillis(),
-      unsafeCurrentTimeNanos: () => BigInt(this.#monotonicMicros()) * 1_000n,
+      currentTimeMillisUnsafe: () => this.#wallMillis(),
+      currentTimeNanosUnsafe: () => BigInt(this.#monotonicMicros()) * 1_000n,
       currentTimeMillis: Effect.sync(() => this.#wallMillis()),
       currentTimeNanos: Effect.sync(() => BigInt(this.#monotonicMicros()) * 1_000n),
       sleep: (duration) => this.#sleep(duration)
@@ -105,7 +104,7 @@ export class SimClock {
   #sleep(duration: Duration.Duration): Effect.Effect<void> {
     const micros = Math.max(0, Math.ceil(Duration.toMillis(duration) * 1_000))
     const trueMicros = Math.ceil(micros * MILLION / (MILLION + this.drift)) + 1
-    return Effect.async<void>((resume) => {
+    return Effect.callback<void>((resume) => {
       const timer = this.#timeline.after(
         trueMicros,
         this.#owner,

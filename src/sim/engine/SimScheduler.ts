@@ -4,11 +4,10 @@
  * the next one. The tasks of a paused process are withheld. The tasks of a crashed process are
  * dropped, so that none of its code runs again, finalizers included.
  */
-import type { Fiber, Scheduler } from "effect"
-import { FiberId } from "effect"
+import { type Fiber, FiberId, type Scheduler } from "effect"
 import type { Chooser } from "./Chooser.js"
 
-type AnyFiber = Fiber.RuntimeFiber<unknown, unknown>
+type AnyFiber = Fiber.Fiber<unknown, unknown>
 
 interface Ready {
   readonly scheduler: SimScheduler

@@ -3,8 +3,7 @@
  * which they were added. With several fibers that order would be lost, because `Clock` may wake
  * sleepers of the same time in any order.
  */
-import type { Scope } from "effect"
-import { Clock, Effect } from "effect"
+import { Clock, Effect, Latch, type Scope } from "effect"
 
 export interface DeliveryQueue {
   readonly nowMillis: () => number
@@ -21,15 +20,15 @@ interface Delivery {
 }
 
 export const make: Effect.Effect<DeliveryQueue, never, Scope.Scope> = Effect.gen(function*() {
-  const clock = yield* Effect.clock
-  const added = yield* Effect.makeLatch()
+  const clock = yield* Clock.Clock
+  const added = yield* Latch.make()
   const waiting: Array<Delivery> = []
 
   const add: DeliveryQueue["add"] = (instantMillis, deliver) => {
     let at = waiting.length
     while (at > 0 && isAfter(waiting[at - 1], instantMillis)) at--
     waiting.splice(at, 0, { instantMillis, deliver })
-    added.unsafeOpen()
+    added.openUnsafe()
   }
 
   const deliverDue = (nowMillis: number): void => {
@@ -51,7 +50,7 @@ export const make: Effect.Effect<DeliveryQueue, never, Scope.Scope> = Effect.gen
     }
   })
   yield* Effect.forkScoped(pump)
-  return { nowMillis: () => clock.unsafeCurrentTimeMillis(), add }
+  return { nowMillis: () => clock.currentTimeMillisUnsafe(), add }
 })
 
 const isAfter = (delivery: Delivery | undefined, instantMillis: number): boolean =>

@@ -8,8 +8,7 @@
  * Without a delay, two nodes can exchange payloads endlessly before any real timer fires. A test
  * that runs in real time and needs timers should set a delay of at least a millisecond.
  */
-import type { Scope } from "effect"
-import { Effect, Layer, Utils } from "effect"
+import { Effect, Layer, type Scope, Utils } from "effect"
 import * as Pieces from "../../base/bytes/Pieces.js"
 import type { Receiver } from "../../service/Network.js"
 import { Network } from "../../service/Network.js"

@@ -8,8 +8,7 @@
  * returns with another data folder, or with an old copy of its own, has lost data. Its peers refuse
  * its messages.
  */
-import type { Scope } from "effect"
-import { Effect, FiberSet, Layer } from "effect"
+import { Effect, FiberSet, Layer, type Scope } from "effect"
 import * as Pieces from "../../base/bytes/Pieces.js"
 import type { Introduction, Receiver } from "../../service/Network.js"
 import { Network } from "../../service/Network.js"
@@ -357,7 +356,7 @@ export class SimNetwork {
 
   #attach(
     node: number,
-    { knownPeers, recovered: { identity: { incarnation }, lineage } }: Storage["Type"],
+    { knownPeers, recovered: { identity: { incarnation }, lineage } }: Storage["Service"],
     { featureLevel, tracking }: ReachablePeers.ReachablePeers,
     receiver: Receiver,
     introduction: Introduction

@@ -41,7 +41,7 @@ export class SnapshotOracle {
    * Wraps the snapshots of a node's storage, to record which of them become durable. `onStep` is
    * called when the node begins to receive a snapshot from another node.
    */
-  watch(node: number, { recovered, snapshots }: Storage["Type"], onStep: OnStep): Snapshots {
+  watch(node: number, { recovered, snapshots }: Storage["Service"], onStep: OnStep): Snapshots {
     const durable = this.#durable[node]!
     durable.clear()
     if (recovered.snapshot !== undefined) durable.add(SnapshotFiles.fileOf(recovered.snapshot))

@@ -42,7 +42,7 @@ export class StorageOracle {
   }
 
   /** Wraps the storage of a node. Checks what was recovered, and records what becomes durable. */
-  watch(node: number, service: Storage["Type"], onStep: OnStep): Storage["Type"] {
+  watch(node: number, service: Storage["Service"], onStep: OnStep): Storage["Service"] {
     const durable = this.#durable[node]!
     const { hadMore, wrong } = durable.recovered(this.#withEntries(service.recovered))
     if (durable.hasLostEntries) this.#world.marks.hit("acknowledged entries lost by a node")

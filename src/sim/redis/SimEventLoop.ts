@@ -17,7 +17,7 @@ const LONGEST_LEAP_MILLIS = 10
 const ITERATION_MICROS = [50, 5_000] as const
 
 /** For the process that runs on `host` now. */
-export const make = ({ timeline }: World, host: Host, dice: Dice): EventLoop["Type"] => {
+export const make = ({ timeline }: World, host: Host, dice: Dice): EventLoop["Service"] => {
   const { clock: { service: clock }, number } = host
   const { scheduler } = host.process!
   const leaps = dice.oneOf(LEAPS_PER_MILLE)
@@ -28,10 +28,10 @@ export const make = ({ timeline }: World, host: Host, dice: Dice): EventLoop["Ty
     timeline.after(micros, number, "event loop of the server", () => soon(work))
   const later = (work: () => void): void => void after(dice.between(1, iterationMicros), work)
   return {
-    nowMillis: clock.unsafeCurrentTimeMillis,
+    nowMillis: clock.currentTimeMillisUnsafe,
     monotonicMillis: () => {
       if (dice.chance(leaps)) leapedMillis += dice.between(1, LONGEST_LEAP_MILLIS)
-      return Number(clock.unsafeCurrentTimeNanos()) / 1e6 + leapedMillis
+      return Number(clock.currentTimeNanosUnsafe()) / 1e6 + leapedMillis
     },
     soon,
     afterIo: later,

@@ -34,9 +34,9 @@ const withoutMean = <A extends { readonly meanMicros: number }>(delay: A): A => 
 })
 
 const linearizable = (operation: Operation): Operation =>
-  Struct.omit(operation, "reads", "isDirect")
+  Struct.omit(operation, ["reads", "isDirect"])
 
-const withoutPipeline = (operation: Operation): Operation => Struct.omit(operation, "isBehind")
+const withoutPipeline = (operation: Operation): Operation => Struct.omit(operation, ["isBehind"])
 
 const conditions: ReadonlyArray<Edit> = [
   network({ dropPerMille: 0 }),
@@ -44,14 +44,14 @@ const conditions: ReadonlyArray<Edit> = [
   network({ reorderPerMille: 0 }),
   network({ isUnordered: false }),
   (scenario) => network({ delay: withoutMean(scenario.network.delay) })(scenario),
-  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "silence") }),
-  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "refusal") }),
-  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, "bytesPerSecond") }),
+  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, ["silence"]) }),
+  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, ["refusal"]) }),
+  (scenario) => ({ ...scenario, network: Struct.omit(scenario.network, ["bytesPerSecond"]) }),
   limit("leaseIdleTimeouts"),
   disk({ stallPerMille: 0 }),
-  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "bytesPerSecond") }),
-  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "read") }),
-  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, "logReads") }),
+  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, ["bytesPerSecond"]) }),
+  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, ["read"]) }),
+  (scenario) => ({ ...scenario, disk: Struct.omit(scenario.disk, ["logReads"]) }),
   limit("tailBytes"),
   disk({ survival: "none" }),
   (scenario) => disk({ write: withoutMean(scenario.disk.write) })(scenario),
@@ -84,13 +84,13 @@ const conditions: ReadonlyArray<Edit> = [
   (scenario) => ({ ...scenario, memory: [] }),
   (scenario) => ({ ...scenario, leaseUsers: [] }),
   (scenario) => scenario.queueUsers === undefined ? scenario : { ...scenario, queueUsers: 0 },
-  (scenario) => Struct.omit(scenario, "clientProcesses"),
-  (scenario) => Struct.omit(scenario, "loadUsers"),
-  (scenario) => Struct.omit(scenario, "audit"),
-  (scenario) => Struct.omit(scenario, "bounds"),
-  (scenario) => Struct.omit(scenario, "batches"),
-  (scenario) => Struct.omit(scenario, "applyMicros"),
-  (scenario) => Struct.omit(scenario, "redisClients"),
+  (scenario) => Struct.omit(scenario, ["clientProcesses"]),
+  (scenario) => Struct.omit(scenario, ["loadUsers"]),
+  (scenario) => Struct.omit(scenario, ["audit"]),
+  (scenario) => Struct.omit(scenario, ["bounds"]),
+  (scenario) => Struct.omit(scenario, ["batches"]),
+  (scenario) => Struct.omit(scenario, ["applyMicros"]),
+  (scenario) => Struct.omit(scenario, ["redisClients"]),
   (scenario) => ({ ...scenario, starts: [] }),
   (scenario) => ({
     ...scenario,

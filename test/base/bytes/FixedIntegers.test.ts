@@ -1,11 +1,12 @@
-import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import { assert, describe } from "@effect/vitest"
+import * as fc from "fast-check"
+import { itHolds } from "../../Properties.js"
 import * as FixedIntegers from "../../../src/base/bytes/FixedIntegers.js"
 
 const place = fc.nat(3)
 
 describe("a number among other bytes", () => {
-  it.prop("of four bytes is read as it was written, in little-endian order", [
+  itHolds("of four bytes is read as it was written, in little-endian order", [
     fc.nat(2 ** 32 - 1),
     place
   ], ([value, at]) => {
@@ -16,7 +17,7 @@ describe("a number among other bytes", () => {
     assert.strictEqual(bytes.at(-1), 7)
   })
 
-  it.prop("of eight bytes is read as it was written, in little-endian order", [
+  itHolds("of eight bytes is read as it was written, in little-endian order", [
     fc.maxSafeNat(),
     place
   ], ([value, at]) => {

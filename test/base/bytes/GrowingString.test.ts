@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../../Properties.js"
 import { append } from "../../../src/base/bytes/GrowingString.js"
 
 describe("a string that is appended to", () => {
-  it.prop("never changes an earlier string, even if others append to that as well", [
+  itHolds("never changes an earlier string, even if others append to that as well", [
     fc.array(fc.tuple(fc.nat(), fc.uint8Array({ maxLength: 5 })), { maxLength: 60 })
   ], ([steps]) => {
     const all: Array<{ value: Uint8Array; model: ReadonlyArray<number> }> = [

@@ -2,6 +2,7 @@ import { describe, expect, it } from "@effect/vitest"
 import * as Integer from "../../../src/base/bytes/Integer.js"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import { int64 } from "../../kv/arbitraries.js"
+import { itHolds } from "../../Properties.js"
 
 const MIN = -(2n ** 63n)
 const MAX = 2n ** 63n - 1n
@@ -11,7 +12,7 @@ const parse = (text: string) => Integer.parse(Latin1.encode(text))
 const fits = (value: bigint) => (value < MIN || value > MAX ? undefined : value)
 
 describe("an integer", () => {
-  it.prop(
+  itHolds(
     "is parsed from its decimal text, as a number if that is exact",
     [int64],
     ([value]) => {
@@ -39,7 +40,7 @@ describe("an integer", () => {
     expect(parse(text)).toBeUndefined()
   })
 
-  it.prop(
+  itHolds(
     "is added exactly, unless the sum does not fit into 64 bits",
     [int64, int64],
     ([a, b]) => {
@@ -49,7 +50,7 @@ describe("an integer", () => {
     }
   )
 
-  it.prop("can be negated unless it is the smallest", [int64], ([value]) => {
+  itHolds("can be negated unless it is the smallest", [int64], ([value]) => {
     const opposite = Integer.negate(parse(String(value))!)
     expect(opposite === undefined ? opposite : BigInt(opposite)).toBe(fits(-value))
   })

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Pattern from "../../../src/base/bytes/Pattern.js"
 
 describe("a pattern", () => {

@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../../Properties.js"
 import { Slab } from "../../../src/base/bytes/Slab.js"
 
 const PIECE_BYTES = 64
 
 describe("arrays of one slab", () => {
-  it.prop(
+  itHolds(
     "have the requested length, and do not overlap",
     [fc.array(fc.nat(2 * PIECE_BYTES), { maxLength: 40 })],
     ([lengths]) => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Fiber, Option, TestClock } from "effect"
+import { Effect, Fiber, Option } from "effect"
+import { TestClock } from "effect/testing"
 import * as Readiness from "../../../src/cli/http/Readiness.js"
 import { QUIET } from "../../node/Fakes.js"
 
@@ -48,7 +49,7 @@ describe("a node that serves reads ahead of its disk", () => {
     ] as const
   )("is not ready after a second, and names the disk %s", ([, changes]) =>
     Effect.gen(function*() {
-      const check = yield* Effect.fork(yield* started([], { applying: 9, stable: 8 }, changes))
+      const check = yield* Effect.forkChild(yield* started([], { applying: 9, stable: 8 }, changes))
       yield* TestClock.adjust(Readiness.READ_MILLIS)
       expect(yield* Fiber.join(check)).toMatch(/the disk of this node/)
     }))
@@ -56,7 +57,7 @@ describe("a node that serves reads ahead of its disk", () => {
   it.effect("is ready once it has written what the read has seen, even if it is ahead again", () =>
     Effect.gen(function*() {
       const state = { applying: 9, stable: 8 }
-      const check = yield* Effect.fork(yield* started([], state))
+      const check = yield* Effect.forkChild(yield* started([], state))
       yield* TestClock.adjust(300)
       Object.assign(state, { applying: 20, stable: 9 })
       yield* TestClock.adjust(100)

@@ -34,7 +34,7 @@ const verdictOn = (folder: string, name: string, isAofBase: boolean, text = "RED
   })
 
 describe("the base of an AOF", () => {
-  it.scoped.each<readonly [string, string, Contents]>([
+  it.effect.each<readonly [string, string, Contents]>([
     ["refused", "beside commands", { [INCR]: "", "a.aof.3.incr.aof": COMMAND }],
     ["refused", "beside gzipped commands", { [`${INCR}.gz`]: gzipSync(COMMAND) }],
     ["refused", "beside a later base", { "a.aof.3.base.rdb": "REDIS" }],
@@ -51,14 +51,14 @@ describe("the base of an AOF", () => {
       assert.strictEqual(yield* verdictOn(folder, BASE, true), verdict)
     }))
 
-  it.scoped("is known by its name and by its contents", () =>
+  it.effect("is known by its name and by its contents", () =>
     Effect.gen(function*() {
       const folder = yield* folderWith({ [BASE]: "REDIS", "copy": "REDIS", [INCR]: COMMAND })
       assert.strictEqual(yield* verdictOn(folder, BASE, false), "refused")
       assert.strictEqual(yield* verdictOn(folder, "copy", true), "refused")
     }))
 
-  it.scoped("is known through a link", (context) => {
+  it.effect("is known through a link", (context) => {
     if (process.platform === "win32") skip(context, "a symbolic link needs a privilege on Windows")
     return Effect.gen(function*() {
       const folder = yield* folderWith({ [BASE]: "REDIS", [INCR]: COMMAND })
@@ -69,7 +69,7 @@ describe("the base of an AOF", () => {
   })
 })
 
-it.scoped.each([COMMAND, "#TS:17000", "file a.ao"])(
+it.effect.each([COMMAND, "#TS:17000", "file a.ao"])(
   "a file that begins with %j is refused",
   (text) =>
     Effect.gen(function*() {
@@ -77,7 +77,7 @@ it.scoped.each([COMMAND, "#TS:17000", "file a.ao"])(
     })
 )
 
-it.scoped("an RDB file is warned of if the AOF of its server is newer", () =>
+it.effect("an RDB file is warned of if the AOF of its server is newer", () =>
   Effect.gen(function*() {
     const folder = yield* folderWith({
       "old.rdb": "",

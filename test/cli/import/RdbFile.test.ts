@@ -1,16 +1,16 @@
 /** How `--from` tells a file from an address. */
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import { parseSource } from "../../../src/cli/import/RdbFile.js"
 
 describe("the source of an import", () => {
   it.each(["a:1", "dump.rdb:6379", "redis://dump.rdb", "[::1]:1"])("is the address %s", (text) => {
-    assert.isObject(Either.getOrThrow(parseSource(text)))
+    assert.isObject(Result.getOrThrow(parseSource(text)))
   })
 
   it.each(["dump.rdb", "backup", "-", "./a:1", "/home/a@b/dump", "10:00.rdb"])(
     "is the file %s",
-    (text) => assert.strictEqual(Either.getOrThrow(parseSource(text)), text)
+    (text) => assert.strictEqual(Result.getOrThrow(parseSource(text)), text)
   )
 
   it.each([
@@ -21,7 +21,7 @@ describe("the source of an import", () => {
     "\\\\?\\C:\\dump",
     "\\\\server@SSL\\share\\dump"
   ])("is the file %s of Windows", (text) => {
-    assert.strictEqual(Either.getOrThrow(parseSource(text)), text)
+    assert.strictEqual(Result.getOrThrow(parseSource(text)), text)
   })
 
   it.each([
@@ -32,6 +32,6 @@ describe("the source of an import", () => {
     "password=secret"
   ])(
     "is refused as %s, without showing the password",
-    (text) => assert.notInclude(Either.getOrThrow(Either.flip(parseSource(text))), "secret")
+    (text) => assert.notInclude(Result.getOrThrow(Result.flip(parseSource(text))), "secret")
   )
 })

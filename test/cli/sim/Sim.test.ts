@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Effect, Exit, Fiber, Option, TestClock } from "effect"
+import { Cause, Effect, Exit, Fiber, Option } from "effect"
+import { TestClock } from "effect/testing"
 import * as Sim from "../../../src/cli/sim/Sim.js"
 import type { Runner } from "../../../src/cli/sim/SimPool.js"
 import * as SimSeed from "../../../src/cli/sim/SimSeed.js"
@@ -233,11 +234,11 @@ describe("raftcache sim", () => {
             Effect.sync(() => SimSeed.run(engineOf({}), settings, seed)),
             "25 seconds"
           ),
-        shrink: () => Effect.dieMessage("not asked")
+        shrink: () => Effect.die(new Error("not asked"))
       })
       const thread = (settings: SimSeed.Settings) => Effect.succeed(slow(settings))
       const argv = "--minutes 1 --seeds 5.. --workers 2 --json".split(" ")
-      const fiber = yield* Effect.fork(Sim.run(argv, { ...fake.environment, thread }))
+      const fiber = yield* Effect.forkChild(Sim.run(argv, { ...fake.environment, thread }))
       yield* TestClock.adjust("90 seconds")
       yield* Fiber.join(fiber)
       // Two seeds start at a time, from 5 on, at 0, 25 and 50 seconds.
@@ -255,13 +256,13 @@ describe("raftcache sim", () => {
             seed < 4
               ? Effect.sync(() => SimSeed.run(engineOf(plan), settings, seed))
               : Effect.never,
-          shrink: () => Effect.dieMessage("not asked")
+          shrink: () => Effect.die(new Error("not asked"))
         })
       const argv = "--json --shrink --workers 2".split(" ")
-      const fiber = yield* Effect.fork(Sim.run(argv, { ...fake.environment, thread }))
+      const fiber = yield* Effect.forkChild(Sim.run(argv, { ...fake.environment, thread }))
       yield* TestClock.adjust("1 second")
       const exit = yield* Fiber.interrupt(fiber)
-      const failure = Exit.isFailure(exit) ? Cause.failureOption(exit.cause) : Option.none()
+      const failure = Exit.isFailure(exit) ? Cause.findErrorOption(exit.cause) : Option.none()
       assert.match(Option.getOrThrow(failure).message, /^1 of 3 seeds failed; seed 2 failed: one /)
       const lines = json(fake.output)
       assert.lengthOf(lines, 2)

@@ -1,7 +1,7 @@
 /**
  * A fake simulator. The test determines which seeds fail, and how.
  */
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import * as Sim from "../../../src/cli/sim/Sim.js"
 import type { Engine } from "../../../src/cli/sim/SimEngine.js"
 import * as SimPool from "../../../src/cli/sim/SimPool.js"
@@ -123,9 +123,9 @@ export const engineOf = (plan: Plan): Engine => {
     encode: ({ scenario, violation }) =>
       JSON.stringify({ seed: scenario.seed, nodes: scenario.nodes, oracle: violation?.oracle }),
     decode: (text) => {
-      if (!text.startsWith("{")) return Either.left("not a replay file")
+      if (!text.startsWith("{")) return Result.fail("not a replay file")
       const { nodes, oracle, seed } = JSON.parse(text)
-      return Either.right({
+      return Result.succeed({
         scenario: scenarioOf(seed, nodes),
         decisions: DecisionLog.make(),
         oracle

@@ -22,7 +22,7 @@ const counting = (first: number, last: number) => {
 }
 
 describe("a worker lane", () => {
-  it.scoped("in a thread runs one task after another with the same settings", () =>
+  it.effect("in a thread runs one task after another with the same settings", () =>
     Effect.gen(function*() {
       const { run } = yield* SimPool.inThread(
         settings,
@@ -32,7 +32,7 @@ describe("a worker lane", () => {
       assert.deepInclude(yield* run(9), { seed: 9, events: 2, ackedWrites: 4 })
     }))
 
-  it.scoped("whose thread crashes reports the seed as failed, and continues in a new thread", () =>
+  it.effect("whose thread crashes reports the seed as failed, and continues in a new thread", () =>
     Effect.gen(function*() {
       const { run } = yield* SimPool.inThread(
         settings,
@@ -50,7 +50,7 @@ describe("a worker lane", () => {
       assert.include(yield* run(4), { seed: 4, events: 1 })
     }))
 
-  it.scoped("in a thread reports the progress of shrinking", () =>
+  it.effect("in a thread reports the progress of shrinking", () =>
     Effect.gen(function*() {
       const heard: Array<number> = []
       const { shrink } = yield* SimPool.inThread(
@@ -69,7 +69,7 @@ describe("a worker lane", () => {
   it.live("in a thread is stopped when its scope closes, even if it is busy", () =>
     Effect.gen(function*() {
       const busy = SimPool.inThread(settings, script("while (true) {}"))
-      const fiber = yield* Effect.fork(Effect.scoped(Effect.flatMap(busy, ({ run }) => run(1))))
+      const fiber = yield* Effect.forkChild(Effect.scoped(Effect.flatMap(busy, ({ run }) => run(1))))
       yield* Effect.sleep("50 millis")
       const exit = yield* Fiber.interrupt(fiber)
       assert.strictEqual(exit._tag, "Failure")
@@ -79,13 +79,13 @@ describe("a worker lane", () => {
     Effect.gen(function*() {
       const runner = SimPool.inPlace(engineOf({}), settings)
       let isRung = false
-      const bell = Effect.async<void>((resume) => {
+      const bell = Effect.callback<void>((resume) => {
         setImmediate(() => {
           isRung = true
           resume(Effect.void)
         })
       })
-      yield* Effect.fork(bell)
+      yield* Effect.forkChild(bell)
       const heard: Array<boolean> = []
       yield* SimPool.soak(
         [runner],
@@ -102,10 +102,10 @@ describe("a pool of lanes", () => {
       const runners = [1, 2, 3].map((number): SimPool.Runner => ({
         run: (seed) =>
           Effect.as(
-            Effect.yieldNow(),
+            Effect.yieldNow,
             { ...SimSeed.run(engineOf({}), settings, seed), traceHash: `lane ${number}` }
           ),
-        shrink: () => Effect.dieMessage("not asked")
+        shrink: () => Effect.die(new Error("not asked"))
       }))
       const done: Array<SimSeed.Summary> = []
       yield* SimPool.soak(

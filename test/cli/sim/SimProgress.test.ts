@@ -1,5 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FastCheck as fc, TestClock } from "effect"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
+import * as fc from "fast-check"
 import * as ProgressBar from "../../../src/cli/ProgressBar.js"
 import * as SimProgress from "../../../src/cli/sim/SimProgress.js"
 
@@ -22,7 +24,7 @@ const watch = (terminal: Omit<ProgressBar.Terminal, "write">, duration: `${numbe
   Effect.gen(function*() {
     const written: Array<string> = []
     const write = (said: string) => written.push(said)
-    yield* Effect.scoped(Effect.zipRight(
+    yield* Effect.scoped(Effect.andThen(
       SimProgress.follow({ ...terminal, write }, Effect.succeed(position)),
       TestClock.adjust(duration)
     ))

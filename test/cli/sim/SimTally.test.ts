@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as SimSeed from "../../../src/cli/sim/SimSeed.js"
 import * as SimTally from "../../../src/cli/sim/SimTally.js"
 import { engineOf } from "./SimFake.js"

@@ -1,11 +1,12 @@
-import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import { assert, describe } from "@effect/vitest"
+import * as fc from "fast-check"
 import * as Steps from "../../../src/base/Steps.js"
 import type { DeferredReply } from "../../../src/contract/replies/DeferredReply.js"
 import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import type { Reply } from "../../../src/contract/replies/Reply.js"
 import { ReplyDecoder } from "../../../src/contract/replies/ReplyDecoder.js"
 import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.js"
+import { itHolds } from "../../Properties.js"
 
 /** Writes one reply. */
 type Tell = (reply: Reply) => void
@@ -56,7 +57,7 @@ const callsOf = (tell: Tell): ReadonlyArray<string> => {
 }
 
 describe("the replies of a transaction", () => {
-  it.prop("are decoded as they were written, however many of them are deferred", [
+  itHolds("are decoded as they were written, however many of them are deferred", [
     fc.array(tells),
     fc.constantFrom(0, 10, 100, Infinity)
   ], ([all, gatheredBytes]) => {

@@ -1,9 +1,10 @@
-import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import { assert, describe } from "@effect/vitest"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import type { Reply } from "../../../src/contract/replies/Reply.js"
 import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.js"
+import { itHolds } from "../../Properties.js"
 
 const bulk = (value: string | Uint8Array): EncodedReply.Decoded => ({
   _tag: "Bulk",
@@ -59,7 +60,7 @@ const listOf = (items: fc.Arbitrary<Replied>): fc.Arbitrary<Replied> =>
     })
 
 describe("an encoded reply", () => {
-  it.prop("is decoded as it was written, even with nested lists", [
+  itHolds("is decoded as it was written, even with nested lists", [
     fc.oneof(single, listOf(fc.oneof(single, listOf(fc.oneof(single, listOf(single))))))
   ], ([{ expected, write }]) => {
     const writer = new ReplyEncoder()

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import { VISIT_BYTES } from "../../../src/base/Steps.js"
 import * as Command from "../../../src/contract/Command.js"
@@ -14,6 +14,7 @@ import * as Store from "../../../src/kv/store/Store.js"
 import * as StoreDigest from "../../../src/kv/store/StoreDigest.js"
 import { SMALL_VISIT_BYTES } from "../../../src/kv/types/hash/Hashes.js"
 import { runs } from "../../Long.js"
+import { itHolds } from "../../Properties.js"
 
 const KEYS = 100
 const FIELDS = 50
@@ -201,7 +202,7 @@ describe("a transaction that changes strings in place and has deferred replies",
     fc.constantFrom(["keys", "*"], ["hgetall", "h"], ["hset", "h", "field7", "new"])
   )
 
-  it.prop("has the same replies and result as its commands one by one", [
+  itHolds("has the same replies and result as its commands one by one", [
     fc.array(line, { maxLength: 20 })
   ], ([lines]) => {
     const stores = [filled({ lookedAtOnceBytes: 500, gatheredBytes: 200 }), filled()] as const

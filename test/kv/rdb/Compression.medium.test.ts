@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { createHash } from "node:crypto"
 import * as Steps from "../../../src/base/Steps.js"
 import { VALUE_LIMIT_BYTES } from "../../../src/contract/Command.js"
@@ -9,6 +9,7 @@ import * as Footer from "../../../src/kv/rdb/Footer.js"
 import { Output } from "../../../src/kv/rdb/Output.js"
 import { writeCompressed } from "../../../src/kv/rdb/ValueWriter.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import { itHolds } from "../../Properties.js"
 
 const compressed = ({ store }: ScriptReplica): string => {
   const output = new Output()
@@ -23,7 +24,7 @@ const word = fc.array(fc.tuple(fc.string({ maxLength: 70 }), fc.constantFrom(1, 
   .map((runs) => runs.map(([text, times]) => text.repeat(times)).join(""))
 
 describe("a compressed payload", () => {
-  it.prop("is restored to the same value", [
+  itHolds("is restored to the same value", [
     fc.constantFrom("set k", "rpush k a", "sadd k", "hset k f", "zadd k 1", "xadd k 1-* f"),
     fc.array(word, { minLength: 1, maxLength: 4 })
   ], ([line, words]) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { Slab } from "../../../src/base/bytes/Slab.js"
 import * as Steps from "../../../src/base/Steps.js"
 import * as Command from "../../../src/contract/Command.js"
@@ -12,6 +12,7 @@ import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as Limits from "../../../src/kv/Limits.js"
 import { last, Replica, shown } from "../types/Replica.js"
+import { itHolds } from "../../Properties.js"
 
 const wordsOf = (line: string): Command.Words => Command.words(...line.split(" "))
 
@@ -44,7 +45,7 @@ describe("SORT", () => {
 
   const text = fc.string({ unit: fc.constantFrom("\0", "\u0001", "a"), maxLength: 3 })
 
-  it.prop("orders by the bytes of weights, and keeps the order of equal ones", [
+  itHolds("orders by the bytes of weights, and keeps the order of equal ones", [
     fc.array(fc.option(text), { minLength: 1 }),
     fc.boolean()
   ], ([weights, isDescending]) => {

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import type { Key } from "../../../src/contract/Key.js"
 import * as Layout from "../../../src/kv/memory/Layout.js"
@@ -8,6 +8,7 @@ import type { FrozenKeys, KeysView } from "../../../src/kv/store/KeysView.js"
 import { Hash } from "../../../src/kv/types/hash/Hash.js"
 import { placeOf } from "../../../src/kv/values/HashOrderedMap.js"
 import * as Garbage from "../../Garbage.js"
+import { itHolds } from "../../Properties.js"
 
 interface Written {
   readonly value: string
@@ -74,7 +75,7 @@ describe("the keys of a store", () => {
     (seed, spread) => live(seed, spread, 6_000)
   )
 
-  it.prop("are ordered by their expiry, and then by their names", [
+  itHolds("are ordered by their expiry, and then by their names", [
     fc.array(fc.tuple(fc.string({ maxLength: 3 }), fc.nat(5)), { maxLength: 60 })
   ], ([all]) => {
     const keys = new Keys(Layout.small)

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Steps from "../../../src/base/Steps.js"
 import * as Command from "../../../src/contract/Command.js"
@@ -15,6 +15,7 @@ import * as Store from "../../../src/kv/store/Store.js"
 import * as StoreDigest from "../../../src/kv/store/StoreDigest.js"
 import type { Value } from "../../../src/kv/values/Value.js"
 import { command } from "../arbitraries.js"
+import { itHolds } from "../../Properties.js"
 
 const key = (name: string): Key.Key => name as Key.Key
 
@@ -46,7 +47,7 @@ const integer = (value: number): EncodedReply.Decoded => ({ _tag: "Integer", val
 const nil: EncodedReply.Decoded = { _tag: "Nil" }
 
 describe("the store", () => {
-  it.prop("accepts any bytes, and is not changed by bytes that are no command", [
+  itHolds("accepts any bytes, and is not changed by bytes that are no command", [
     fc.uint8Array({ maxLength: 40 })
   ], ([bytes]) => {
     const { store } = run("set a 1")
@@ -168,7 +169,7 @@ describe("a transaction", () => {
 })
 
 describe("a replica that does not return replies", () => {
-  it.prop("has the same state as one that does", [
+  itHolds("has the same state as one that does", [
     fc.array(command(), { maxLength: 30 }),
     fc.constantFrom(1, 2, 4)
   ], ([all, level]) => {
@@ -219,7 +220,7 @@ describe("a digest", () => {
     assert.match(digests[0]!, /^[0-9a-f]{16}$/)
   })
 
-  it.prop(
+  itHolds(
     "is the same for the same commands",
     [fc.array(command(), { maxLength: 30 })],
     ([all]) => {
@@ -234,7 +235,7 @@ describe("a digest", () => {
 })
 
 describe("an encoded reply", () => {
-  it.prop(
+  itHolds(
     "can be read from any bytes without an exception",
     [fc.uint8Array({ maxLength: 12 })],
     ([bytes]) => {
@@ -307,7 +308,7 @@ describe("a long string that is changed in parts", () => {
     fc.tuple(fc.constantFrom("look", "freeze"), name)
   )
 
-  it.prop("does not change in the values and views that were read before", [
+  itHolds("does not change in the values and views that were read before", [
     fc.array(step, { maxLength: 20 }),
     fc.constantFrom(10, 1_000)
   ], ([steps, packedBytes]) => {

@@ -16,8 +16,8 @@ const leader = (voters: number, aheadMillis: number) => {
   const world = { elapsed: 0, errors: Array(voters).fill(aheadMillis), term: 1 }
   const timeOf = (node: number) => START + world.elapsed + world.errors[node]
   const clock = new ClusterClock("n1", {
-    unsafeCurrentTimeMillis: () => timeOf(0),
-    unsafeCurrentTimeNanos: () => BigInt(world.elapsed) * 1_000_000n
+    currentTimeMillisUnsafe: () => timeOf(0),
+    currentTimeNanosUnsafe: () => BigInt(world.elapsed) * 1_000_000n
   } as never)
   clock.voters = world.errors.map((_, node) => `n${node + 1}`)
   const store = new Store()

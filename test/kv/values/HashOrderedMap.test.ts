@@ -1,8 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
 import type * as Key from "../../../src/contract/Key.js"
 import { HashOrderedMap } from "../../../src/kv/values/HashOrderedMap.js"
+import { itHolds } from "../../Properties.js"
 
 const names = fc.string({ maxLength: 8 }).map((name) => name as Key.Key)
 
@@ -37,7 +38,7 @@ const scanAll = (
 }
 
 describe("a map ordered by hashes", () => {
-  it.prop("contains the same keys as a map", [steps], ([all]) => {
+  itHolds("contains the same keys as a map", [steps], ([all]) => {
     const [keys, map] = [make(), new Map<Key.Key, number>()]
     for (const [what, name, value] of all) {
       if (what === "set") {

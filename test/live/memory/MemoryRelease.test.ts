@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, TestClock } from "effect"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { LocalStore } from "../../../src/access/node/LocalStore.js"
 import { Drops, LARGE_BYTES as LARGE } from "../../../src/kv/store/Drops.js"
 import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.js"
@@ -11,8 +12,8 @@ const collectionsAt = (...sizes: ReadonlyArray<number>) =>
     const collections: Array<void> = []
     const drops = new Drops()
     yield* MemoryRelease.make(Effect.sync(() => void collections.push(undefined))).pipe(
-      Effect.provideService(Node, { state: () => ({ snapshots: {} }) } as Node["Type"]),
-      Effect.provideService(LocalStore, { drops } as LocalStore["Type"]),
+      Effect.provideService(Node, { state: () => ({ snapshots: {} }) } as Node["Service"]),
+      Effect.provideService(LocalStore, { drops } as LocalStore["Service"]),
       Effect.forkScoped
     )
     return yield* Effect.forEach(sizes, (size) => {
@@ -24,11 +25,11 @@ const collectionsAt = (...sizes: ReadonlyArray<number>) =>
   })
 
 describe("a node whose keys shrink", () => {
-  it.scoped("collects garbage once for each halving", () =>
+  it.effect("collects garbage once for each halving", () =>
     Effect.map(collectionsAt(8 * LARGE, 5 * LARGE, 4 * LARGE, 3 * LARGE, 0, 0), (counts) => {
       assert.deepStrictEqual(counts, [0, 0, 1, 0, 1, 0])
     }))
 
-  it.scoped("does nothing if little memory would be freed", () =>
+  it.effect("does nothing if little memory would be freed", () =>
     Effect.map(collectionsAt(LARGE - 1, 0), (counts) => assert.deepStrictEqual(counts, [0, 0])))
 })

@@ -79,7 +79,7 @@ describe("the text for Prometheus", () => {
     }
   })
 
-  it.scopedLive("has the metrics of one Redis server, for as long as that runs", () =>
+  it.live("has the metrics of one Redis server, for as long as that runs", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       yield* cache.set("a", "1")
@@ -96,7 +96,7 @@ describe("the text for Prometheus", () => {
       expect(alone).not.toHaveProperty("connected_clients")
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
-  it.scopedLive("counts the keys that the policy may evict", () =>
+  it.live("counts the keys that the policy may evict", () =>
     Effect.gen(function*() {
       const ask = yield* serve
       const after = (line: string) =>
@@ -111,7 +111,7 @@ describe("the text for Prometheus", () => {
       expect(yield* after("CONFIG SET maxmemory-policy allkeys-lru")).toBe(1)
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
-  it.scopedLive.skipIf(!hasPromtool)("is accepted by promtool", () =>
+  it.live.skipIf(!hasPromtool)("is accepted by promtool", () =>
     Effect.gen(function*() {
       const ask = yield* serve
       for (const line of ["SET a x", "INCR a", "GET", "CLIENT ID"]) yield* ask(...line.split(" "))

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either, Layer, Logger, Queue, Schema } from "effect"
+import { Effect, Layer, Logger, Queue, Result, Schema } from "effect"
 import * as NodeOptions from "../../../src/live/NodeOptions.js"
 import * as ClusterSecret from "../../../src/live/tcp/ClusterSecret.js"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
@@ -26,10 +26,7 @@ const settings = {
 type Setting = keyof typeof settings
 
 const logTo = (lines: Queue.Queue<string>) =>
-  Logger.replace(
-    Logger.defaultLogger,
-    Logger.make(({ message }) => void lines.unsafeOffer(String(message)))
-  )
+  Logger.layer([Logger.make(({ message }) => void lines.unsafeOffer(String(message)))])
 
 const start = (id: string, setting: Setting, peers = {}, limits = {}) =>
   Effect.gen(function*() {
@@ -56,7 +53,7 @@ describe("two nodes", () => {
   const steps = Object.keys(settings) as Array<Setting>
   const neighbours = steps.slice(1).flatMap((step, at) => [[steps[at]!, step], [step, steps[at]!]])
 
-  it.scopedLive.each(neighbours)(
+  it.live.each(neighbours)(
     "connect if one has %s and the other %s",
     ([from, to]) =>
       Effect.gen(function*() {
@@ -68,7 +65,7 @@ describe("two nodes", () => {
       })
   )
 
-  it.scopedLive.each<readonly [Setting, Setting, string, string]>([
+  it.live.each<readonly [Setting, Setting, string, string]>([
     ["B", "A", "it does not accept this node's secret", "it has none of this node's secrets"],
     ["B and A", "A, send", "it does not accept this node's secret", "none of this node's secrets"],
     ["no secret", "A", "n2 requires the cluster's secret", "n2 requires the cluster's secret"],
@@ -89,13 +86,13 @@ describe("two nodes", () => {
 })
 
 describe("a node that requires a secret", () => {
-  it.scopedLive("counts as running for the probe of recover, which has none", () =>
+  it.live("counts as running for the probe of recover, which has none", () =>
     Effect.gen(function*() {
       const { address } = yield* start("n2", "A")
       assert.isUndefined(yield* TcpProbe.probe(RawPeer.identity("n1"), "n2", address))
     }))
 
-  it.scopedLive("counts unfinished TLS handshakes and hellos towards one limit", () =>
+  it.live("counts unfinished TLS handshakes and hellos towards one limit", () =>
     Effect.gen(function*() {
       const n2 = yield* start("n2", "A, send", {}, { unidentifiedLimit: 2 })
       const clear = yield* RawPeer.dial(n2.port)
@@ -110,7 +107,7 @@ describe("a node that requires a secret", () => {
       )
     }))
 
-  it.scopedLive("says what may be the cause if a peer hangs up, as version 0.1.0 does", () =>
+  it.live("says what may be the cause if a peer hangs up, as version 0.1.0 does", () =>
     Effect.gen(function*() {
       const old = yield* RawPeer.listen
       const n1 = yield* start("n1", "A", { n2: `${host}:${old.port}` })
@@ -147,7 +144,7 @@ describe("the option secret", () => {
   it.each([[A, [A]], [` ${A}\r\n\r\n${B}\n`, [A, B]], [[`${B}\n`, A], [B, A]]])(
     "may be %j",
     (secret, meant) =>
-      assert.deepStrictEqual(Either.getOrThrow(validate({ secret })).options.secret, meant)
+      assert.deepStrictEqual(Result.getOrThrow(validate({ secret })).options.secret, meant)
   )
 
   it.each<readonly [unknown, string]>([
@@ -161,12 +158,12 @@ describe("the option secret", () => {
     [[A, undefined], "it is neither a string nor a list of strings"],
     [Buffer.from(A), "it is neither a string nor a list of strings"]
   ])("is refused, and not shown, in case %#", (secret, why) => {
-    const message = Either.getOrThrow(Either.flip(validate({ secret })))
+    const message = Result.getOrThrow(Result.flip(validate({ secret })))
     assert.include(message, `secret: ${why}`)
     assert.notInclude(message, "aaaa")
   })
 
-  it.scopedLive("protects the node of a state machine, too", () =>
+  it.live("protects the node of a state machine, too", () =>
     Effect.gen(function*() {
       const machine = StateMachine.make({
         name: "nothing",
@@ -184,13 +181,13 @@ describe("the option secret", () => {
         data,
         secret: A
       })
-      yield* Layer.build(Layer.provide(node, Logger.remove(Logger.defaultLogger)))
+      yield* Layer.build(Layer.provide(node, Logger.layer([])))
       const n1 = yield* start("n1", "no secret", { n2: `${host}:${port}` })
       assert.include(yield* n1.logged, "n2 requires the cluster's secret")
     }))
 
   it("must be set if clusterTls is", () => {
-    const message = Either.getOrThrow(Either.flip(validate({ clusterTls: "require" })))
+    const message = Result.getOrThrow(Result.flip(validate({ clusterTls: "require" })))
     assert.include(message, "there is no secret")
   })
 
@@ -203,7 +200,7 @@ describe("the option secret", () => {
     [{ bind: "127.0.0.1:1" }, false],
     [{ peers: "n1=[::1]:1" }, false]
   ])("is required by protected mode with %j: %s", (given, isRequired) => {
-    const refusal = NodeOptions.openPortOf(Either.getOrThrow(validate(given)))
+    const refusal = NodeOptions.openPortOf(Result.getOrThrow(validate(given)))
     assert.strictEqual(refusal !== undefined, isRequired)
   })
 
@@ -217,7 +214,7 @@ describe("the option secret", () => {
     ([given, warning]) =>
       Effect.gen(function*() {
         const logged = yield* Queue.unbounded<string>()
-        const valid = Either.getOrThrow(validate(given))
+        const valid = Result.getOrThrow(validate(given))
         yield* Effect.provide(NodeOptions.warnOfOpenPort(valid), logTo(logged))
         assert.match([...yield* Queue.takeAll(logged)].join(), warning)
       })

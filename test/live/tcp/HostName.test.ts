@@ -1,6 +1,7 @@
 /** Slow and failing look-ups of host names. The test takes the place of the resolver. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Option, Queue, TestClock } from "effect"
+import { Clock, Effect, Fiber, Option, Queue } from "effect"
+import { TestClock } from "effect/testing"
 import Dns from "node:dns"
 import { vi } from "vitest"
 import * as HostName from "../../../src/live/tcp/HostName.js"
@@ -53,27 +54,27 @@ describe("the repeated look-up of a name", () => {
   const afterOneAnswer = Effect.gen(function*() {
     const questions = yield* resolver
     const lookUp = HostName.repeated("n2.test")
-    const first = yield* Effect.fork(lookUp)
+    const first = yield* Effect.forkChild(lookUp)
     ;(yield* Queue.take(questions)).answer("127.0.0.1")
     assert.deepStrictEqual(yield* Fiber.join(first), found("127.0.0.1"))
-    return { next: yield* Effect.fork(lookUp), question: yield* Queue.take(questions), lookUp }
+    return { next: yield* Effect.forkChild(lookUp), question: yield* Queue.take(questions), lookUp }
   })
 
-  it.scoped("gives the new address of a name", () =>
+  it.effect("gives the new address of a name", () =>
     Effect.gen(function*() {
       const { next, question } = yield* afterOneAnswer
       question.answer("127.0.0.2")
       assert.deepStrictEqual(yield* Fiber.join(next), found("127.0.0.2"))
     }))
 
-  it.scoped("gives the previous address if the resolver fails", () =>
+  it.effect("gives the previous address if the resolver fails", () =>
     Effect.gen(function*() {
       const { next, question } = yield* afterOneAnswer
       question.fail("EAI_AGAIN")
       assert.deepStrictEqual(yield* Fiber.join(next), found("127.0.0.1"))
     }))
 
-  it.scoped("gives the previous address if the resolver is slow, and its late answer next", () =>
+  it.effect("gives the previous address if the resolver is slow, and its late answer next", () =>
     Effect.gen(function*() {
       const { lookUp, next, question } = yield* afterOneAnswer
       yield* TestClock.adjust(HostName.REFRESH_WAIT_MILLIS)
@@ -82,17 +83,17 @@ describe("the repeated look-up of a name", () => {
       assert.deepStrictEqual(yield* whileTimePasses(lookUp), found("127.0.0.2"))
     }))
 
-  it.scoped("fails with the reason if there is no previous address", () =>
+  it.effect("fails with the reason if there is no previous address", () =>
     Effect.gen(function*() {
       const questions = yield* resolver
-      const first = yield* Effect.fork(Effect.flip(HostName.repeated("n2.test")))
+      const first = yield* Effect.forkChild(Effect.flip(HostName.repeated("n2.test")))
       ;(yield* Queue.take(questions)).fail("ENOTFOUND")
       assert.strictEqual(yield* Fiber.join(first), "cannot look up n2.test: ENOTFOUND")
     }))
 })
 
 describe("a node whose resolver is slow", () => {
-  it.scoped("asks once however long it waits, and connects when the answer arrives", () =>
+  it.effect("asks once however long it waits, and connects when the answer arrives", () =>
     Effect.gen(function*() {
       const questions = yield* resolver
       const n2 = yield* RawPeer.listen
@@ -106,20 +107,20 @@ describe("a node whose resolver is slow", () => {
       assert.deepStrictEqual(yield* Queue.take(connection.payloads), Uint8Array.of(1))
     }))
 
-  it.scoped("looks for a twin for one dial timeout, even if the resolver is silent", () =>
+  it.effect("looks for a twin for one dial timeout, even if the resolver is silent", () =>
     Effect.gen(function*() {
       const questions = yield* resolver
-      const finding = yield* Effect.fork(TcpProbe.findsTwin(RawPeer.options("n1"), "old.test:1"))
+      const finding = yield* Effect.forkChild(TcpProbe.findsTwin(RawPeer.options("n1"), "old.test:1"))
       yield* Queue.take(questions)
       yield* TestClock.adjust(TcpLink.DIAL_LIMIT_MILLIS)
       assert.isFalse(yield* Fiber.join(finding))
     }))
 
-  it.scoped("probes a member with a single look-up", () =>
+  it.effect("probes a member with a single look-up", () =>
     Effect.gen(function*() {
       const questions = yield* resolver
       const n2 = yield* RawPeer.listen
-      const probe = yield* Effect.fork(
+      const probe = yield* Effect.forkChild(
         TcpProbe.probe(RawPeer.identity("n1"), "n2", `n2.test:${n2.port}`)
       )
       const question = yield* Queue.take(questions)
@@ -131,10 +132,10 @@ describe("a node whose resolver is slow", () => {
 })
 
 describe("a node whose own name is unknown", () => {
-  it.scoped("listens as soon as the name appears", () =>
+  it.effect("listens as soon as the name appears", () =>
     Effect.gen(function*() {
       const questions = yield* resolver
-      const starting = yield* Effect.fork(join(network("n1.test"), {}))
+      const starting = yield* Effect.forkChild(join(network("n1.test"), {}))
       for (const code of ["ENOTFOUND", "EAI_AGAIN"]) {
         ;(yield* whileTimePasses(Queue.take(questions))).fail(code)
       }
@@ -142,15 +143,15 @@ describe("a node whose own name is unknown", () => {
       yield* Fiber.join(starting)
     }))
 
-  it.scoped("gives up after a limited time, and says what to do", () =>
+  it.effect("gives up after a limited time, and says what to do", () =>
     Effect.gen(function*() {
       const questions = yield* resolver
-      yield* Effect.fork(Effect.forever(
+      yield* Effect.forkChild(Effect.forever(
         Effect.map(Queue.take(questions), ({ fail }) => fail("ENOTFOUND"))
       ))
-      const starting = yield* Effect.fork(Effect.flip(join(network("n1.test"), {})))
+      const starting = yield* Effect.forkChild(Effect.flip(join(network("n1.test"), {})))
       const error = yield* whileTimePasses(Fiber.join(starting))
-      assert.isAtLeast(yield* TestClock.currentTimeMillis, TcpListener.OWN_NAME_WAIT_MILLIS)
+      assert.isAtLeast(yield* Clock.currentTimeMillis, TcpListener.OWN_NAME_WAIT_MILLIS)
       assert.match(error.message, /on n1\.test:0: getaddrinfo ENOTFOUND\. Use an address/)
     }))
 })

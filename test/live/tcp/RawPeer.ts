@@ -2,8 +2,7 @@
  * A peer without a node, for tests of the TCP network: the test itself writes the bytes that a node
  * receives, and reads its replies.
  */
-import type { Scope } from "effect"
-import { Deferred, Effect, FiberSet, Queue } from "effect"
+import { Deferred, Effect, FiberSet, Queue, type Scope } from "effect"
 import type { AddressInfo } from "node:net"
 import * as Net from "node:net"
 import * as Frame from "../../../src/wire/Frame.js"
@@ -59,7 +58,7 @@ const wrap = (socket: Net.Socket): Effect.Effect<RawPeer> =>
     })
     // A reset connection also emits "close".
     socket.on("error", () => {})
-    socket.on("close", () => Deferred.unsafeDone(closed, Effect.void))
+    socket.on("close", () => Deferred.doneUnsafe(closed, Effect.void))
     return { socket, payloads, notes, closed: Deferred.await(closed), skip: () => void skipped++ }
   })
 
@@ -81,7 +80,7 @@ export const listen: Effect.Effect<RawListener, never, Scope.Scope> = Effect.gen
   const fork = yield* FiberSet.makeRuntime()
   const sockets = new Set<Net.Socket>()
   const server = yield* Effect.acquireRelease(
-    Effect.async<Net.Server>((resume) => {
+    Effect.callback<Net.Server>((resume) => {
       const server = Net.createServer({ noDelay: true }, (socket) => {
         sockets.add(socket)
         fork(Effect.flatMap(wrap(socket), (peer) => accepted.offer(peer)))

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../../Properties.js"
 import { OVERHEAD_BYTES, SendQueue } from "../../../src/live/tcp/SendQueue.js"
 
 const drain = (queue: SendQueue): ReadonlyArray<Uint8Array> => {
@@ -9,13 +10,13 @@ const drain = (queue: SendQueue): ReadonlyArray<Uint8Array> => {
 }
 
 describe("a send queue", () => {
-  it.prop("is first in first out", [fc.array(fc.uint8Array())], ([payloads]) => {
+  itHolds("is first in first out", [fc.array(fc.uint8Array())], ([payloads]) => {
     const queue = new SendQueue()
     for (const payload of payloads) queue.offer(payload, Infinity)
     assert.deepStrictEqual(drain(queue), payloads)
   })
 
-  it.prop(
+  itHolds(
     "keeps the newest payloads that fit into the limit, and always the last one",
     [fc.array(fc.uint8Array(), { minLength: 1 }), fc.nat(2000)],
     ([payloads, limit]) => {

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option, Queue, TestClock } from "effect"
+import { Effect, Latch, Option, Queue } from "effect"
+import { TestClock } from "effect/testing"
 import { BACK_OFF_MIN_MILLIS, UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/TcpLink.js"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
 import * as Handshake from "../../../src/wire/Handshake.js"
@@ -37,7 +38,7 @@ const next = (n2: RawPeer.RawListener): Effect.Effect<RawPeer.RawPeer> =>
     const { closed, payloads } = connection
     const received = yield* Effect.raceFirst(
       Effect.asSome(Queue.take(payloads)),
-      Effect.zipRight(closed, Queue.poll(payloads))
+      Effect.andThen(closed, Queue.poll(payloads))
     )
     if (Option.isNone(received)) return yield* next(n2)
     const hello = Handshake.examineHello(received.value, { self: RawPeer.identity("n2") })
@@ -49,7 +50,7 @@ const accept = (connection: RawPeer.RawPeer, as: Partial<Handshake.Identity> = {
   RawPeer.answer(connection, Handshake.accepted({ ...RawPeer.identity("n2"), ...as }, "n1"))
 
 describe("a node that dials a peer", () => {
-  it.scopedLive("sends queued payloads after the peer has accepted its hello", () =>
+  it.live("sends queued payloads after the peer has accepted its hello", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling()
       n1.send("n2", Uint8Array.of(1))
@@ -61,7 +62,7 @@ describe("a node that dials a peer", () => {
       assert.deepStrictEqual([...payloads], [Uint8Array.of(1), Uint8Array.of(2)])
     }))
 
-  it.scopedLive("exchanges lineages, and closes the connection to an old copy of a folder", () =>
+  it.live("exchanges lineages, and closes the connection to an old copy of a folder", () =>
     Effect.gen(function*() {
       const { knownPeers } = RawPeer.options("n1")
       yield* knownPeers.admit("n2", RawPeer.identity("n2").incarnation, RawPeer.lineage)
@@ -76,7 +77,7 @@ describe("a node that dials a peer", () => {
       assert.strictEqual(yield* Queue.size(connection.payloads), 0)
     }))
 
-  it.scopedLive("closes the connection to a peer that accepts it without a lineage", () =>
+  it.live("closes the connection to a peer that accepts it without a lineage", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling()
       n1.send("n2", Uint8Array.of(1))
@@ -86,7 +87,7 @@ describe("a node that dials a peer", () => {
       assert.strictEqual(yield* Queue.size(connection.payloads), 0)
     }))
 
-  it.scopedLive("closes both connections with a peer on request, and dials again", () =>
+  it.live("closes both connections with a peer on request, and dials again", () =>
     Effect.gen(function*() {
       const { n1, n2, port } = yield* dialling()
       const outgoing = yield* next(n2)
@@ -99,10 +100,10 @@ describe("a node that dials a peer", () => {
       yield* next(n2)
     }))
 
-  it.scopedLive("accepts payloads while it still writes a new peer to disk", () =>
+  it.live("accepts payloads while it still writes a new peer to disk", () =>
     Effect.gen(function*() {
       const { knownPeers } = RawPeer.options("n1")
-      const disk = yield* Effect.makeLatch()
+      const disk = yield* Latch.make()
       const admit: typeof knownPeers.admit = (...peer) => disk.whenOpen(knownPeers.admit(...peer))
       const { n1, n2 } = yield* dialling({}, { knownPeers: { ...knownPeers, admit } })
       const connection = yield* next(n2)
@@ -117,7 +118,7 @@ describe("a node that dials a peer", () => {
       assert.strictEqual(yield* Queue.size(n2.accepted), 0)
     }))
 
-  it.scopedLive("keeps only the newest payloads before it is connected", () =>
+  it.live("keeps only the newest payloads before it is connected", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling()
       const third = UNCONNECTED_LIMIT_BYTES / 3
@@ -128,7 +129,7 @@ describe("a node that dials a peer", () => {
       assert.deepStrictEqual([...payloads].map(([first]) => first), [2, 3])
     }))
 
-  it.scopedLive("retries until it is connected, and reports only the loss of a connection", () =>
+  it.live("retries until it is connected, and reports only the loss of a connection", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling()
       for (let attempts = 0; attempts < 2; attempts++) {
@@ -145,7 +146,7 @@ describe("a node that dials a peer", () => {
       yield* next(n2)
     }))
 
-  it.scoped("dials again without a pause after a lasting connection, and reports a refusal", () =>
+  it.effect("dials again without a pause after a lasting connection, and reports a refusal", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling()
       const connection = yield* next(n2)
@@ -159,7 +160,7 @@ describe("a node that dials a peer", () => {
       assert.strictEqual(yield* Queue.take(n1.refused), "n2")
     }))
 
-  it.scoped("reports no refusal until the peer's own connection has ended, too", () =>
+  it.effect("reports no refusal until the peer's own connection has ended, too", () =>
     Effect.gen(function*() {
       const { n1, n2, port } = yield* dialling()
       const first = yield* next(n2)
@@ -175,7 +176,7 @@ describe("a node that dials a peer", () => {
       assert.strictEqual(yield* Queue.take(n1.refused), "n2")
     }))
 
-  it.scopedLive("disconnects from another node, or a node of another cluster", () =>
+  it.live("disconnects from another node, or a node of another cluster", () =>
     Effect.gen(function*() {
       const { n2 } = yield* dialling()
       for (const wrong of [{ nodeId: "n3" }, { clusterId: "c2" }]) {
@@ -186,7 +187,7 @@ describe("a node that dials a peer", () => {
       yield* next(n2)
     }))
 
-  it.scopedLive("disconnects from a peer that returns with another data folder", () =>
+  it.live("disconnects from a peer that returns with another data folder", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling()
       const first = yield* next(n2)
@@ -203,7 +204,7 @@ describe("a node that dials a peer", () => {
       assert.deepStrictEqual(yield* Queue.take(restored.payloads), Uint8Array.of(2))
     }))
 
-  it.scopedLive("disconnects from a listener that does not respond, or not like a node", () =>
+  it.live("disconnects from a listener that does not respond, or not like a node", () =>
     Effect.gen(function*() {
       const { n2 } = yield* dialling({ dialMillis: 20 })
       const mute = yield* next(n2)
@@ -214,7 +215,7 @@ describe("a node that dials a peer", () => {
       yield* next(n2)
     }))
 
-  it.scopedLive("reconnects to a peer that has stopped responding", () =>
+  it.live("reconnects to a peer that has stopped responding", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling({ pingMillis: 5 })
       const silent = yield* next(n2)
@@ -225,7 +226,7 @@ describe("a node that dials a peer", () => {
     }))
 
   // With real sockets and the test clock, no attempt happens because of elapsed time.
-  it.scoped("waits after a failure, twice as long each time", () =>
+  it.effect("waits after a failure, twice as long each time", () =>
     Effect.gen(function*() {
       const { n2 } = yield* dialling()
       let leastMillis = BACK_OFF_MIN_MILLIS
@@ -240,7 +241,7 @@ describe("a node that dials a peer", () => {
       }
     }))
 
-  it.scoped("retries at once when the peer has connected to it", () =>
+  it.effect("retries at once when the peer has connected to it", () =>
     Effect.gen(function*() {
       const { n2, port } = yield* dialling()
       const refused = yield* next(n2)
@@ -251,7 +252,7 @@ describe("a node that dials a peer", () => {
       yield* next(n2)
     }))
 
-  it.scopedLive("drops the oldest payloads for a slow peer, and keeps the order", () =>
+  it.live("drops the oldest payloads for a slow peer, and keeps the order", () =>
     Effect.gen(function*() {
       const slow = { queueLimitBytes: 1 << 20 }
       const { n1, n2 } = yield* dialling(slow)
@@ -272,7 +273,7 @@ describe("a node that dials a peer", () => {
       assert.deepStrictEqual(numbers, [...new Set(numbers)].sort((a, b) => a - b))
     }))
 
-  it.scopedLive("drops queued payloads when the connection is lost", () =>
+  it.live("drops queued payloads when the connection is lost", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* dialling()
       const connection = yield* next(n2)

@@ -46,7 +46,7 @@ contract("the network over TCP", world())
 contract("the network with a secret", world(undefined, ClusterSecret.protection(["s".repeat(32)])))
 
 describe("the network over TCP", () => {
-  it.scopedLive("says what to do if its address is in use", () =>
+  it.live("says what to do if its address is in use", () =>
     Effect.gen(function*() {
       const other = yield* RawPeer.listen
       const error = yield* Effect.flip(join(
@@ -63,7 +63,7 @@ describe("the network over TCP", () => {
       )
     }))
 
-  it.scopedLive("says what to do if it cannot listen on its address", () =>
+  it.live("says what to do if it cannot listen on its address", () =>
     Effect.gen(function*() {
       const error = yield* Effect.flip(join(
         TcpNetwork.layer({
@@ -76,7 +76,7 @@ describe("the network over TCP", () => {
       assert.include(error.message, "an address of this machine")
     }))
 
-  it.scopedLive("transmits nothing in either direction while its gate is closed", () =>
+  it.live("transmits nothing in either direction while its gate is closed", () =>
     Effect.gen(function*() {
       let open = false
       const asked = yield* Queue.unbounded<string>()
@@ -97,7 +97,7 @@ describe("the network over TCP", () => {
       assert.deepStrictEqual(yield* Queue.take(n1.received), ["n2", Uint8Array.of(2)])
     }))
 
-  it.scopedLive("follows a peer that moves to another address", () =>
+  it.live("follows a peer that moves to another address", () =>
     Effect.gen(function*() {
       const before = yield* RawPeer.listen
       const after = yield* RawPeer.listen
@@ -115,7 +115,7 @@ describe("the network over TCP", () => {
       assert.strictEqual(yield* Queue.size(n1.unreachable), 0)
     }))
 
-  it.scopedLive("prefers a peer address that the operator has set to the one in the log", () =>
+  it.live("prefers a peer address that the operator has set to the one in the log", () =>
     Effect.gen(function*() {
       const { listed, logged, n1 } = yield* withTwoAddresses({ isInitial: false })
       n1.send("n2", Uint8Array.of(2))
@@ -124,14 +124,14 @@ describe("the network over TCP", () => {
       assert.strictEqual(yield* Queue.size(logged.accepted), 0)
     }))
 
-  it.scopedLive("prefers the address in the log to an initial one that is still listed", () =>
+  it.live("prefers the address in the log to an initial one that is still listed", () =>
     Effect.gen(function*() {
       const { listed, logged } = yield* withTwoAddresses({ isInitial: true })
       yield* RawPeer.accept(logged, "n2", "n1")
       assert.strictEqual(yield* Queue.size(listed.accepted), 0)
     }))
 
-  it.scopedLive.each([true, false])(
+  it.live.each([true, false])(
     "tries the other address if one fails (%s)",
     (isInitial) =>
       Effect.gen(function*() {
@@ -144,7 +144,7 @@ describe("the network over TCP", () => {
       })
   )
 
-  it.scopedLive("still connects to other peers if one has an invalid address", () =>
+  it.live("still connects to other peers if one has an invalid address", () =>
     Effect.gen(function*() {
       const n2 = yield* RawPeer.listen
       const port = yield* RawPeer.freePort

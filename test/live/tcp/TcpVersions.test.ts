@@ -2,7 +2,7 @@
  * Nodes of different versions in one cluster, as during a rolling upgrade.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Logger, LogLevel, Queue } from "effect"
+import { Effect, Logger, Queue, References } from "effect"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
 import * as Members from "../../../src/service/Members.js"
 import type * as Handshake from "../../../src/wire/Handshake.js"
@@ -31,8 +31,8 @@ const pair = (ofN1: Handshake.Versions, ofN2: Handshake.Versions) =>
         }),
         Members.addressesOf([peer])
       ).pipe(
-        Effect.provide(Logger.replace(Logger.defaultLogger, logger)),
-        Logger.withMinimumLogLevel(LogLevel.Debug)
+        Effect.provide(Logger.layer([logger])),
+        Effect.provideService(References.MinimumLogLevel, "Debug")
       )
     return { n1: yield* joined(n1, n2, ofN1), n2: yield* joined(n2, n1, ofN2), lines }
   })
@@ -42,7 +42,7 @@ const said = (lines: Queue.Queue<string>, what: string) =>
   Effect.repeat(Queue.take(lines), { until: (line) => line.includes(what) })
 
 describe("two nodes of different versions", () => {
-  it.scopedLive.each<[string, Handshake.Versions, Handshake.Versions, number]>([
+  it.live.each<[string, Handshake.Versions, Handshake.Versions, number]>([
     ["the older one dials", one, both, 1],
     ["the newer one dials", both, one, 1],
     ["both are new", both, both, 2]
@@ -63,7 +63,7 @@ describe("two nodes of different versions", () => {
       })
   )
 
-  it.scopedLive("do not connect without a common protocol version, and say so", () =>
+  it.live("do not connect without a common protocol version, and say so", () =>
     Effect.gen(function*() {
       const { lines, n1, n2 } = yield* pair(one, two)
       n1.send("n2", Uint8Array.of(1))

@@ -1,11 +1,11 @@
 /** The ways to write where a Redis port is. */
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import type { Address } from "../../../src/live/RedisClient.js"
 import * as RedisUrl from "../../../src/live/tls/RedisUrl.js"
 
 const addressOf = (text: string, access?: RedisUrl.Access): Address =>
-  RedisUrl.addressOf(Either.getOrThrow(RedisUrl.parse(text)), access)
+  RedisUrl.addressOf(Result.getOrThrow(RedisUrl.parse(text)), access)
 
 describe("the address of a Redis port", () => {
   it.each<readonly [string, Address]>([
@@ -25,7 +25,7 @@ describe("the address of a Redis port", () => {
   })
 
   it("tells database 0 from no database", () => {
-    const databaseOf = (text: string) => Either.getOrThrow(RedisUrl.parse(text)).database
+    const databaseOf = (text: string) => Result.getOrThrow(RedisUrl.parse(text)).database
     const texts = ["redis://a", "redis://a/", "redis://a/0", "redis://a/3"]
     assert.deepStrictEqual(texts.map(databaseOf), [undefined, undefined, 0, 3])
   })
@@ -48,7 +48,7 @@ describe("the address of a Redis port", () => {
     "rediss://u:secret@",
     "http://u:secret@a:1"
   ])("is refused as %s, without showing the password", (text) => {
-    const message = Either.getOrThrow(Either.flip(RedisUrl.parse(text)))
+    const message = Result.getOrThrow(Result.flip(RedisUrl.parse(text)))
     assert.include(message, "redis://user:password@host:port")
     assert.notInclude(message, "secret")
   })
@@ -56,7 +56,7 @@ describe("the address of a Redis port", () => {
 
 describe("a list of addresses", () => {
   const placesOf = (text: string) =>
-    Either.getOrThrow(RedisUrl.parseList(text)).map(({ host, password }) =>
+    Result.getOrThrow(RedisUrl.parseList(text)).map(({ host, password }) =>
       password === undefined ? host : `${host} ${password}`
     )
 
@@ -86,7 +86,7 @@ describe("a list of addresses", () => {
     ["a:1,password=marker", /connection string/],
     ["a:1,password=marker:1", /connection string/]
   ])("names the cause of %s, and no password", (text, cause) => {
-    const said = Either.getOrThrow(Either.flip(RedisUrl.parseList(text)))
+    const said = Result.getOrThrow(Result.flip(RedisUrl.parseList(text)))
     assert.match(said, cause)
     assert.notInclude(said, "marker")
   })

@@ -11,14 +11,14 @@ import { temporaryFolder } from "../TemporaryFolder.js"
 const DAY_MILLIS = 24 * 60 * 60 * 1000
 
 describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
-  it.scoped("say when the certificate expires", () =>
+  it.effect("say when the certificate expires", () =>
     Effect.gen(function*() {
       const { caFile, issue } = Certificates.authority(yield* temporaryFolder)
       const { expiresAtMillis } = yield* TlsFiles.read({ ...issue("node", { days: 7 }), caFile })
       assert.strictEqual(Math.round((expiresAtMillis - Date.now()) / DAY_MILLIS), 7)
     }))
 
-  it.scoped("give OpenSSL every authority, however the file was saved", () =>
+  it.effect("give OpenSSL every authority, however the file was saved", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const [one, other] = ["one", "other"].map((name) =>
@@ -36,7 +36,7 @@ describe.runIf(Certificates.hasOpenssl)("the files for TLS", () => {
       }
     }))
 
-  it.scoped("are refused with one line that names the cause and shows no key", () =>
+  it.effect("are refused with one line that names the cause and shows no key", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const { caFile, issue } = Certificates.authority(folder)

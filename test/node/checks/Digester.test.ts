@@ -14,7 +14,7 @@ const eventsOf = (stepMillis: Array<number>, isBehind: boolean) => {
     return digest
   }
   const clock = Object.assign(Clock.make(), {
-    unsafeCurrentTimeNanos: () => BigInt(nanos),
+    currentTimeNanosUnsafe: () => BigInt(nanos),
     sleep: (time: Duration.Duration) =>
       Effect.sync(() => void events.push(`rest ${Duration.toMillis(time)}`))
   })
@@ -25,20 +25,20 @@ const eventsOf = (stepMillis: Array<number>, isBehind: boolean) => {
   return Effect.flatMap(
     Digester.make(pace as never, () => isBehind),
     ({ begin }) =>
-      Effect.async<string>((resume) => {
+      Effect.callback<string>((resume) => {
         for (const name of ["old", "new"]) {
           begin(steps(name), (digest) => resume(Effect.succeed([...events, digest].join(", "))))
         }
       })
-  ).pipe(Effect.withClock(clock))
+  ).pipe(Effect.provideService(Clock.Clock, clock))
 }
 
 describe("a digest", () => {
-  it.scoped("rests after each millisecond of work, but not for long after a pause", () =>
+  it.effect("rests after each millisecond of work, but not for long after a pause", () =>
     Effect.map(eventsOf([0.5, 0.5, 0.5, 60_000], false), (events) => {
       expect(events).toBe("5, 5, rest 29, 5, 5, rest 200, Infinity, new")
     }))
 
-  it.scoped("does not rest while entries wait for it", () =>
+  it.effect("does not rest while entries wait for it", () =>
     Effect.map(eventsOf([2, 2], true), (events) => expect(events).toBe("5, 5, Infinity, new")))
 })

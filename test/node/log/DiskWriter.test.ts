@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, TestClock } from "effect"
+import { Effect, Exit } from "effect"
+import { TestClock } from "effect/testing"
 import * as DiskWriter from "../../../src/node/log/DiskWriter.js"
 import type { Write } from "../../../src/raft/Action.js"
 import * as Entry from "../../../src/raft/Entry.js"
@@ -21,7 +22,7 @@ const backlog = Array.from({ length: 128 }, (_, at): Write => ({
 const batchesOf = (millisOf: (mib: number) => number) =>
   Effect.gen(function*() {
     const [sizes, ends]: [Array<number>, Array<() => void>] = [[], []]
-    const persist: Storage["Type"]["persist"] = (writes, done) => {
+    const persist: Storage["Service"]["persist"] = (writes, done) => {
       sizes.push(writes.length / 8)
       ends.push(() => done(Exit.void))
     }
@@ -37,12 +38,12 @@ const batchesOf = (millisOf: (mib: number) => number) =>
   })
 
 describe("a backlog of 16 MiB is written", () => {
-  it.scoped("in short batches to a disk with little throughput", () =>
+  it.effect("in short batches to a disk with little throughput", () =>
     Effect.gen(function*() {
       expect(Math.max(...yield* batchesOf((mib) => 1_000 * mib))).toBe(1)
     }))
 
-  it.scoped("in a few batches to a fast disk", () =>
+  it.effect("in a few batches to a fast disk", () =>
     Effect.gen(function*() {
       expect((yield* batchesOf((mib) => 5 * mib)).length).toBeLessThanOrEqual(5)
     }))

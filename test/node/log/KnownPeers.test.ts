@@ -3,7 +3,8 @@
  * even after restarts and crashes, until the removal of the peer is committed.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either, Fiber, Logger, LogLevel, TestClock } from "effect"
+import { Effect, Fiber, Latch, References, Result } from "effect"
+import { TestClock } from "effect/testing"
 import * as KnownPeers from "../../../src/node/log/KnownPeers.js"
 import { Disk } from "../../../src/service/Disk.js"
 import type { KnownPeers as Service } from "../../../src/service/Storage.js"
@@ -21,14 +22,14 @@ const using = <A, E>(disk: MemoryDisk.MemoryDisk, use: (self: Service) => Effect
   Effect.runSync(
     Effect.flatMap(KnownPeers.make("n1"), use).pipe(
       Effect.provide(MemoryDisk.layer(disk)),
-      Logger.withMinimumLogLevel(LogLevel.None),
-      Effect.either
+      Effect.provideService(References.MinimumLogLevel, "None"),
+      Effect.result
     )
   )
 
 /** Starts n1 and returns its reply to `peer` with `incarnation`. */
 const meets = (disk: MemoryDisk.MemoryDisk, peer: string, incarnation: string): string =>
-  Either.getOrThrow(
+  Result.getOrThrow(
     using(disk, ({ admit }) => Effect.map(admit(peer, incarnation, after("a")), ({ _tag }) => _tag))
   )
 
@@ -37,7 +38,7 @@ const settles = (
   index: number,
   members: ReadonlyArray<string>
 ): void =>
-  Either.getOrThrow(using(disk, ({ membersCommitted }) => membersCommitted(index, members)))
+  Result.getOrThrow(using(disk, ({ membersCommitted }) => membersCommitted(index, members)))
 
 const all = ["n1", "n2", "n3"]
 
@@ -53,7 +54,7 @@ describe("a node", () => {
   it("explains a refusal and names the command that helps", () => {
     const disk = MemoryDisk.make()
     meets(disk, "n2", "i2")
-    const meeting = Either.getOrThrow(using(disk, ({ admit }) => admit("n2", "wiped", after("a"))))
+    const meeting = Result.getOrThrow(using(disk, ({ admit }) => admit("n2", "wiped", after("a"))))
     assert(meeting._tag === "Refused")
     assert.include(
       meeting.message,
@@ -132,10 +133,10 @@ describe("a node", () => {
     settles(disk, 2, ["n1"])
     const { peers } = JSON.parse(
       new TextDecoder().decode(
-        Either.getOrThrow(Effect.runSync(
+        Result.getOrThrow(Effect.runSync(
           Effect.flatMap(Disk, ({ read }) => read(KnownPeers.FILE)).pipe(
             Effect.provide(MemoryDisk.layer(disk)),
-            Effect.either
+            Effect.result
           )
         ))
       ).split("\n")[0]!
@@ -147,8 +148,8 @@ describe("a node", () => {
     const disk = MemoryDisk.make()
     meets(disk, "n2", "i2")
     MemoryDisk.flipBit(disk, KnownPeers.FILE, 100)
-    const error = Either.flip(using(disk, ({ admit }) => admit("n2", "i2", after("a")))).pipe(
-      Either.getOrThrow
+    const error = Result.flip(using(disk, ({ admit }) => admit("n2", "i2", after("a")))).pipe(
+      Result.getOrThrow
     )
     assert(error._tag === "StorageError")
     assert.strictEqual(error.reason, "Corrupt")
@@ -166,7 +167,7 @@ const verdicts = (...lineages: ReadonlyArray<Lineage.Lineage>): string => {
   const disk = MemoryDisk.make()
   return lineages.map((lineage) => {
     MemoryDisk.crash(disk)
-    return Either.getOrThrow(using(disk, (self) => verdictOf(self, lineage)))
+    return Result.getOrThrow(using(disk, (self) => verdictOf(self, lineage)))
   }).join(" ")
 }
 
@@ -223,10 +224,10 @@ describe("a process of a known peer", () => {
 
   it("is refused, like all later ones, once it has lacked entries that it acknowledged", () => {
     const disk = MemoryDisk.make()
-    using(disk, (self) => Effect.zipRight(verdictOf(self, after("ab")), self.wentBack("n2")))
+    using(disk, (self) => Effect.andThen(verdictOf(self, after("ab")), self.wentBack("n2")))
     for (const processes of ["ab", "abc"]) {
       const verdict = using(disk, (self) => verdictOf(self, after(processes)))
-      assert.strictEqual(Either.getOrThrow(verdict), "WentBack")
+      assert.strictEqual(Result.getOrThrow(verdict), "WentBack")
     }
     settles(disk, 1, all)
     settles(disk, 2, ["n1", "n3"])
@@ -241,13 +242,13 @@ describe("a process of a known peer", () => {
         disk.fault = () => "NoSpace"
         return [yield* verdictOf(self, after("ab")), yield* verdictOf(self, after("aX"))]
       }))
-    assert.deepStrictEqual(Either.getOrThrow(outcome), ["Admitted", "WentBack"])
+    assert.deepStrictEqual(Result.getOrThrow(outcome), ["Admitted", "WentBack"])
   })
 })
 
 describe("while the disk of this node hangs", () => {
   const hung = Effect.gen(function*() {
-    const [gate, memory] = [Effect.unsafeMakeLatch(true), MemoryDisk.make()]
+    const [gate, memory] = [Latch.makeUnsafe(true), MemoryDisk.make()]
     const disk = yield* Effect.provide(Disk, MemoryDisk.layer(memory))
     const gated = { ...disk, sync: (file: string) => gate.whenOpen(disk.sync(file)) }
     const self = yield* Effect.provideService(KnownPeers.make("n1"), Disk, gated)
@@ -257,11 +258,11 @@ describe("while the disk of this node hangs", () => {
     const fibers: Array<Fiber.Fiber<unknown, unknown>> = []
     const answers: Array<string> = []
     const connect = (handshake: Effect.Effect<string, unknown>, millis: number) =>
-      Effect.fork(Effect.map(handshake, (answer) => answers.push(answer))).pipe(
+      Effect.forkChild(Effect.map(handshake, (answer) => answers.push(answer))).pipe(
         Effect.map((fiber) => fibers.push(fiber)),
-        Effect.zipRight(TestClock.adjust(millis))
+        Effect.andThen(TestClock.adjust(millis))
       )
-    const recover = Effect.zipRight(gate.open, Effect.suspend(() => Fiber.awaitAll(fibers)))
+    const recover = Effect.andThen(gate.open, Effect.suspend(() => Fiber.awaitAll(fibers)))
     return { answers, connect, memory, recover, self }
   })
 
@@ -275,7 +276,7 @@ describe("while the disk of this node hangs", () => {
       yield* recover
       assert.deepStrictEqual([early, late], [[], ["Admitted", "Admitted"]])
       const copy = using(memory, (next) => verdictOf(next, after("abX")))
-      assert.strictEqual(Either.getOrThrow(copy), "WentBack")
+      assert.strictEqual(Result.getOrThrow(copy), "WentBack")
     }))
 
   it.effect.each([["aX", "WentBack"], ["a", "Replaced"]] as const)(
@@ -310,7 +311,7 @@ describe("a new peer that cannot be written to disk", () => {
         disk.fault = () => undefined
         return [failed, yield* admit("n2", "i2", after("a"))] as const
       }))
-    const [failed, later] = Either.getOrThrow(outcome)
+    const [failed, later] = Result.getOrThrow(outcome)
     assert.strictEqual(failed.reason, "Full")
     assert.include(failed.message, "the list of known peers in the data folder")
     assert.strictEqual(later._tag, "Admitted")
@@ -323,7 +324,7 @@ describe("a new peer that cannot be written to disk", () => {
         meets(disk, "n2", "i2")
         let left = operations
         disk.fault = () => left-- > 0 ? undefined : "Failed"
-        hasFailed = Either.isLeft(using(disk, ({ admit }) => admit("n3", "i3", after("a"))))
+        hasFailed = Result.isFailure(using(disk, ({ admit }) => admit("n3", "i3", after("a"))))
         disk.fault = () => undefined
         MemoryDisk.crash(disk, {
           steps: (_, count) => part * count,

@@ -2,7 +2,7 @@
  * The write-ahead log on a disk in memory, with synchronous calls, for tests of the log and of
  * recovery.
  */
-import { Effect, Either, Layer, Logger, LogLevel } from "effect"
+import { Effect, Layer, References, Result } from "effect"
 import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.js"
 import type { Persist } from "../../../src/raft/Action.js"
 import type { Recovered, StorageError } from "../../../src/service/Storage.js"
@@ -12,7 +12,7 @@ import { entry, inEffects, options, persist } from "./StorageContract.js"
 
 export interface Session {
   readonly recovered: Recovered
-  readonly persist: (writes: ReadonlyArray<Persist>) => Either.Either<void, StorageError>
+  readonly persist: (writes: ReadonlyArray<Persist>) => Result.Result<void, StorageError>
 }
 
 /** Opens the log and hands it to `use`. */
@@ -20,22 +20,22 @@ export const attempt = <A>(
   disk: MemoryDisk.MemoryDisk,
   use: (session: Session) => A,
   given: Partial<WriteAheadLog.Options> = {}
-): Either.Either<A, StorageError> =>
+): Result.Result<A, StorageError> =>
   Effect.map(
     Storage,
     (storage) => {
       const { persist, recovered } = inEffects(storage)
       return use({
         recovered,
-        persist: (writes) => Effect.runSync(Effect.either(persist(writes)))
+        persist: (writes) => Effect.runSync(Effect.result(persist(writes)))
       })
     }
   ).pipe(
     Effect.provide(
       Layer.provide(WriteAheadLog.layer({ ...options, ...given }), MemoryDisk.layer(disk))
     ),
-    Logger.withMinimumLogLevel(LogLevel.None),
-    Effect.either,
+    Effect.provideService(References.MinimumLogLevel, "None"),
+    Effect.result,
     Effect.runSync
   )
 
@@ -44,19 +44,19 @@ export const open = <A>(
   disk: MemoryDisk.MemoryDisk,
   use: (session: Session) => A,
   given: Partial<WriteAheadLog.Options> = {}
-): A => Either.getOrThrow(attempt(disk, use, given))
+): A => Result.getOrThrow(attempt(disk, use, given))
 
 export const recover = (
   disk: MemoryDisk.MemoryDisk,
   given: Partial<WriteAheadLog.Options> = {}
-): Either.Either<Recovered, StorageError> => attempt(disk, ({ recovered }) => recovered, given)
+): Result.Result<Recovered, StorageError> => attempt(disk, ({ recovered }) => recovered, given)
 
-export const refusal = (result: Either.Either<unknown, StorageError>): StorageError =>
-  Either.getOrThrowWith(Either.flip(result), () => new Error("it was not refused"))
+export const refusal = (result: Result.Result<unknown, StorageError>): StorageError =>
+  Result.getOrThrowWith(Result.flip(result), () => new Error("it was not refused"))
 
 /** The state after reopening the log. */
 export const state = (disk: MemoryDisk.MemoryDisk): Pick<Recovered, "entries" | "hardState"> => {
-  const { entries, hardState } = Either.getOrThrow(recover(disk))
+  const { entries, hardState } = Result.getOrThrow(recover(disk))
   return { entries, hardState }
 }
 
@@ -66,7 +66,7 @@ export const written = (
   given: Partial<WriteAheadLog.Options> = {}
 ): MemoryDisk.MemoryDisk => {
   const disk = MemoryDisk.make()
-  open(disk, ({ persist }) => calls.map(persist).forEach(Either.getOrThrow), given)
+  open(disk, ({ persist }) => calls.map(persist).forEach(Result.getOrThrow), given)
   return disk
 }
 

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import { crc32 } from "node:zlib"
 import * as LogSurvey from "../../../src/node/log/LogSurvey.js"
 import * as Configurations from "../../../src/raft/Configuration.js"
@@ -9,14 +9,14 @@ import * as StorageContract from "./StorageContract.js"
 
 const survey = (disk: MemoryDisk.MemoryDisk, visit: LogSurvey.Visit = () => {}) =>
   Effect.runSync(
-    Effect.either(Effect.provide(LogSurvey.make(visit), MemoryDisk.layer(disk)))
+    Effect.result(Effect.provide(LogSurvey.make(visit), MemoryDisk.layer(disk)))
   )
 
-const surveyed = (disk: MemoryDisk.MemoryDisk) => Either.getOrThrow(survey(disk))
+const surveyed = (disk: MemoryDisk.MemoryDisk) => Result.getOrThrow(survey(disk))
 
 /** The reason why the survey fails. */
 const why = (disk: MemoryDisk.MemoryDisk): string => {
-  const error = Either.getOrThrow(Either.flip(survey(disk)))
+  const error = Result.getOrThrow(Result.flip(survey(disk)))
   return error._tag === "StorageError" ? error.message : error.reason
 }
 
@@ -33,7 +33,7 @@ describe("a survey of a data folder", () => {
     const before = contents(disk)
     const { folder, outcome, segments: found } = surveyed(disk)
     assert.deepStrictEqual(contents(disk), before)
-    const sound = Either.getOrThrow(outcome)
+    const sound = Result.getOrThrow(outcome)
     const { entries, hardState } = state(disk)
     const { index, term } = entries.at(-1)!
     assert.deepStrictEqual(sound, {
@@ -97,11 +97,11 @@ describe("a survey of a data folder", () => {
     const [file] = segments(disk)
     const sizeBytes = MemoryDisk.contents(disk, file!).length - 1
     MemoryDisk.cut(disk, file!, sizeBytes)
-    const { torn } = Either.getOrThrow(surveyed(disk).outcome)
+    const { torn } = Result.getOrThrow(surveyed(disk).outcome)
     assert.isDefined(torn)
     assert.deepStrictEqual([torn.file, torn.sizeBytes], [file, sizeBytes])
     assert.lengthOf(MemoryDisk.contents(disk, file!), sizeBytes)
-    assert.strictEqual(Either.getOrThrow(surveyed(disk).outcome).lastEntry.index, 3)
+    assert.strictEqual(Result.getOrThrow(surveyed(disk).outcome).lastEntry.index, 3)
   })
 
   it("names the missing part of the log", () => {

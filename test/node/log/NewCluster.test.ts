@@ -3,7 +3,7 @@
  * copied. After a crash, the new folder is either complete or unused.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either, Layer, Logger, LogLevel } from "effect"
+import { Effect, Layer, References, Result } from "effect"
 import * as DataFolder from "../../../src/node/log/DataFolder.js"
 import * as NewCluster from "../../../src/node/log/NewCluster.js"
 import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.js"
@@ -34,8 +34,8 @@ const using = <A>(
   Effect.runSync(
     Effect.flatMap(Storage, (storage) => use(inEffects(storage))).pipe(
       Effect.provide(Layer.provide(WriteAheadLog.layer(options), MemoryDisk.layer(disk))),
-      Logger.withMinimumLogLevel(LogLevel.None),
-      Effect.either
+      Effect.provideService(References.MinimumLogLevel, "None"),
+      Effect.result
     )
   )
 
@@ -47,7 +47,7 @@ const parts = [Uint8Array.of(1, 2, 3), new Uint8Array(3_000).fill(7)]
  */
 const survivor = (hasSnapshot: boolean): MemoryDisk.MemoryDisk => {
   const disk = MemoryDisk.make()
-  Either.getOrThrow(using(disk, ({ persist: write, snapshots }) =>
+  Result.getOrThrow(using(disk, ({ persist: write, snapshots }) =>
     Effect.gen(function*() {
       yield* write([persist({
         hardState: { term: 2, vote: "n2" },
@@ -74,12 +74,12 @@ const attempt = (source: MemoryDisk.MemoryDisk, target: MemoryDisk.MemoryDisk) =
     Effect.gen(function*() {
       const from = yield* Effect.provide(Disk, MemoryDisk.layer(source))
       return yield* NewCluster.make(read(source), from, self)
-    }).pipe(Effect.provide(MemoryDisk.layer(target)), Effect.either)
+    }).pipe(Effect.provide(MemoryDisk.layer(target)), Effect.result)
   )
 
 /** What a node finds when it starts from this disk. */
 const found = (disk: MemoryDisk.MemoryDisk) =>
-  Either.getOrThrow(using(disk, ({ recovered, snapshots }) =>
+  Result.getOrThrow(using(disk, ({ recovered, snapshots }) =>
     Effect.gen(function*() {
       const loaded: Array<Uint8Array> = []
       if (recovered.snapshot !== undefined) {
@@ -97,7 +97,7 @@ const contents = (disk: MemoryDisk.MemoryDisk) =>
 describe("a new cluster from the data of a surviving node", () => {
   it("has all entries of the survivor, and this node as its only member", () => {
     const target = MemoryDisk.make()
-    Either.getOrThrow(attempt(survivor(false), target))
+    Result.getOrThrow(attempt(survivor(false), target))
     const { bootstrap, entries, hardState, snapshot, start } = found(target)
     assert.deepStrictEqual(entries, [
       entry(1, 1, 0),
@@ -115,7 +115,7 @@ describe("a new cluster from the data of a surviving node", () => {
 
   it("has the survivor's snapshot, with this node as its only member", () => {
     const target = MemoryDisk.make()
-    Either.getOrThrow(attempt(survivor(true), target))
+    Result.getOrThrow(attempt(survivor(true), target))
     const { base, entries, loaded, snapshot } = found(target)
     assert.deepStrictEqual(base, EntryId.make(1, 2))
     assert.deepStrictEqual(entries.map(({ index }) => index), [3, 4, 5, 6])
@@ -126,7 +126,7 @@ describe("a new cluster from the data of a surviving node", () => {
   it("has a new cluster id and a new incarnation of the node", () => {
     const source = survivor(true)
     const target = MemoryDisk.make()
-    const made = Either.getOrThrow(attempt(source, target))
+    const made = Result.getOrThrow(attempt(source, target))
     const { folder } = read(source)
     assert.strictEqual(made.nodeId, folder.nodeId)
     assert.notStrictEqual(made.clusterId, folder.clusterId)
@@ -136,7 +136,7 @@ describe("a new cluster from the data of a surviving node", () => {
   it("does not change the survivor's folder", () => {
     const source = survivor(true)
     const before = contents(source)
-    Either.getOrThrow(attempt(source, MemoryDisk.make()))
+    Result.getOrThrow(attempt(source, MemoryDisk.make()))
     assert.deepStrictEqual(contents(source), before)
   })
 
@@ -149,12 +149,12 @@ describe("a new cluster from the data of a surviving node", () => {
   it("is not created in a folder that is not empty", () => {
     const source = survivor(false)
     const taken = MemoryDisk.make()
-    Either.getOrThrow(attempt(source, taken))
-    const again = Either.getOrThrow(Either.flip(attempt(source, taken)))
+    Result.getOrThrow(attempt(source, taken))
+    const again = Result.getOrThrow(Result.flip(attempt(source, taken)))
     assert.include(again.message, "cannot be used: the folder is not empty")
     const lost = survivor(false)
     MemoryDisk.alter(lost, "identity", () => new Uint8Array(0))
-    const refused = Either.getOrThrow(Either.flip(attempt(source, lost)))
+    const refused = Result.getOrThrow(Result.flip(attempt(source, lost)))
     assert.include(refused.message, "cannot be used: the folder is not empty")
   })
 
@@ -166,7 +166,7 @@ describe("a new cluster from the data of a surviving node", () => {
         const target = MemoryDisk.make()
         let left = operations
         target.fault = () => left-- > 0 ? undefined : "Failed"
-        hasFailed = Either.isLeft(attempt(source, target))
+        hasFailed = Result.isFailure(attempt(source, target))
         target.fault = () => undefined
         MemoryDisk.crash(target, {
           steps: (_, count) => part * count,
@@ -175,7 +175,7 @@ describe("a new cluster from the data of a surviving node", () => {
         const isMade = MemoryDisk.fileNames(target).includes(DataFolder.FILE)
         if (!hasFailed) assert.isTrue(isMade)
         // An incomplete folder can be used again.
-        if (!isMade) Either.getOrThrow(attempt(source, target))
+        if (!isMade) Result.getOrThrow(attempt(source, target))
         const { bootstrap, entries, loaded } = found(target)
         assert.deepStrictEqual(bootstrap, alone)
         assert.deepStrictEqual(entries.map(({ index }) => index), [3, 4, 5, 6])

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import * as Segment from "../../../src/node/log/Segment.js"
 import type { Persist } from "../../../src/raft/Action.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
@@ -156,7 +156,7 @@ describe("recovery", () => {
 
   it("refuses a segment in a later format", () => {
     const disk = written(calls, { segmentLimitBytes: 1 })
-    const { identity } = Either.getOrThrow(recover(disk))
+    const { identity } = Result.getOrThrow(recover(disk))
     const next = Segment.make(identity.incarnation, segments(disk).length, 0)
     const writer = new Bytes.Writer()
     LogFrame.begin(writer)

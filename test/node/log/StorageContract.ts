@@ -3,8 +3,7 @@
  * several times, like the data folder of a node that restarts.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Layer, Scope } from "effect"
-import { Cause, Effect, Exit } from "effect"
+import { Cause, Effect, Exit, type Layer, type Scope } from "effect"
 import type { Options } from "../../../src/node/log/WriteAheadLog.js"
 import type { HardState, Persist, Write } from "../../../src/raft/Action.js"
 import * as Configurations from "../../../src/raft/Configuration.js"
@@ -41,10 +40,10 @@ export const persist = (write: Partial<Omit<Persist, "_tag">>): Persist => ({
 })
 
 /** Returns the storage with `persist` as an Effect. */
-export const inEffects = (storage: Storage["Type"]) => ({
+export const inEffects = (storage: Storage["Service"]) => ({
   ...storage,
   persist: (writes: ReadonlyArray<Write>) =>
-    Effect.async<void, StorageError>((resume) => storage.persist(writes, resume))
+    Effect.callback<void, StorageError>((resume) => storage.persist(writes, resume))
 })
 
 export type InEffects = ReturnType<typeof inEffects>
@@ -98,7 +97,7 @@ export const contract = (name: string, place: Place): void => {
   const state = ({ entries, hardState }: Recovered) => ({ entries, hardState })
 
   const spec = (title: string, run: (open: Open) => Effect.Effect<void, StorageError>) =>
-    it.scoped(title, () => Effect.flatMap(place, run))
+    it.effect(title, () => Effect.flatMap(place, run))
 
   describe(`${name}, as a storage,`, () => {
     spec(
@@ -194,7 +193,7 @@ export const contract = (name: string, place: Place): void => {
           yield* using(open(options), ({ persist }) =>
             Effect.gen(function*() {
               const exit = yield* Effect.exit(persist([gap]))
-              assert.isTrue(Exit.isFailure(exit) && Cause.isDie(exit.cause))
+              assert.isTrue(Exit.isFailure(exit) && Cause.hasDies(exit.cause))
               yield* persist(history.slice(0, 2))
             }))
           assert.deepStrictEqual(state(yield* reopened(open)), stateAfter(history.slice(0, 2)))

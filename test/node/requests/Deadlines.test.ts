@@ -1,11 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, TestClock } from "effect"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { Deadlines } from "../../../src/node/requests/Deadlines.js"
 import { defaultLimits } from "../../../src/raft/Limits.js"
 import { follower, leader } from "../../raft/Fixtures.js"
 import * as TestCluster from "../TestCluster.js"
 
-type Cluster = Effect.Effect.Success<ReturnType<typeof TestCluster.make>>
+type Cluster = Effect.Success<ReturnType<typeof TestCluster.make>>
 
 const timeouts = { requestTimeoutMillis: 500, electionTimeoutMillis: 6_000, heartbeatMillis: 2_000 }
 
@@ -18,17 +19,17 @@ const requests: Record<string, (cluster: Cluster, id: string) => Effect.Effect<u
 
 describe("if its peers fall silent, and all its other timers are long, a node", () => {
   for (const [name, request] of Object.entries(requests)) {
-    it.scoped(`gives up ${name} after the request timeout`, () =>
+    it.effect(`gives up ${name} after the request timeout`, () =>
       Effect.gen(function*() {
         const cluster = yield* TestCluster.make(["n1", "n2"], 1, undefined, timeouts)
         yield* TestClock.adjust(2 * timeouts.electionTimeoutMillis)
         cluster.hub.isolate(yield* TestCluster.elapse(cluster.leader))
         for (const id of cluster.ids) {
-          const fiber = yield* Effect.fork(request(cluster, id))
+          const fiber = yield* Effect.forkChild(request(cluster, id))
           yield* TestClock.adjust(480)
-          assert.isNull(fiber.unsafePoll())
+          assert.isNull(fiber.pollUnsafe())
           yield* TestClock.adjust(50)
-          assert.isNotNull(fiber.unsafePoll())
+          assert.isNotNull(fiber.pollUnsafe())
         }
       }))
   }

@@ -3,14 +3,14 @@
  * made once.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 import type { MembershipOutcome } from "../../../src/node/Node.js"
 import * as TestCluster from "../TestCluster.js"
 import { elapse, increment, told } from "../TestCluster.js"
 
 const three = TestCluster.make(["n1", "n2", "n3"], 11)
 
-type Cluster = Effect.Effect.Success<typeof three>
+type Cluster = Effect.Success<typeof three>
 
 const n4 = { id: "n4", address: "10.0.0.4:7101" }
 
@@ -37,7 +37,7 @@ const voters = (cluster: Cluster, id: string, ids: ReadonlyArray<string>) =>
   )
 
 describe.concurrent("the members of a cluster", () => {
-  it.scoped("can be extended by a node, which is a learner first, through any node", () =>
+  it.effect("can be extended by a node, which is a learner first, through any node", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -52,7 +52,7 @@ describe.concurrent("the members of a cluster", () => {
       assert.strictEqual(told(yield* elapse(cluster.write("n4", increment("n")))), "2")
     }))
 
-  it.scoped("are listed with their addresses, and by the leader with their replication lag", () =>
+  it.effect("are listed with their addresses, and by the leader with their replication lag", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -66,36 +66,36 @@ describe.concurrent("the members of a cluster", () => {
       assert.deepStrictEqual(atOther, { ...n4, role: "Learner", behind: undefined })
     }))
 
-  it.scoped("can be reduced by a node, which then stops with a message", () =>
+  it.effect("can be reduced by a node, which then stops with a message", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
       const [stays, leaves] = others(cluster, leader)
-      const stopped = yield* Effect.fork(Effect.flip(cluster.stopped(leaves!)))
+      const stopped = yield* Effect.forkChild(Effect.flip(cluster.stopped(leaves!)))
       const outcome = yield* elapse(cluster.changeMembers(leaves!, { remove: [leaves!] }))
       assert.strictEqual(outcome._tag, "MembershipChanged")
-      const error = yield* elapse(Effect.fromFiber(stopped))
+      const error = yield* elapse(Fiber.join(stopped))
       assert(error._tag === "Removed")
       assert.include(error.message, `${leaves} was removed from the cluster`)
       yield* voters(cluster, stays!, [leader, stays!])
       assert.strictEqual(told(yield* elapse(cluster.write(stays!, increment("n")))), "1")
     }))
 
-  it.scoped("elect another leader when the leader is removed", () =>
+  it.effect("elect another leader when the leader is removed", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
       const [one, other] = others(cluster, leader)
-      const stopped = yield* Effect.fork(Effect.flip(cluster.stopped(leader)))
+      const stopped = yield* Effect.forkChild(Effect.flip(cluster.stopped(leader)))
       const outcome = yield* elapse(cluster.changeMembers(leader, { remove: [leader] }))
       assert.strictEqual(outcome._tag, "MembershipChanged")
-      assert.strictEqual((yield* elapse(Effect.fromFiber(stopped)))._tag, "Removed")
+      assert.strictEqual((yield* elapse(Fiber.join(stopped)))._tag, "Removed")
       yield* voters(cluster, one!, [one!, other!])
       assert.include([one, other], yield* elapse(cluster.leader))
       assert.strictEqual(told(yield* elapse(cluster.write(other!, increment("n")))), "1")
     }))
 
-  it.scoped("can be replaced in one change, even if the old one is down", () =>
+  it.effect("can be replaced in one change, even if the old one is down", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -111,7 +111,7 @@ describe.concurrent("the members of a cluster", () => {
 })
 
 describe.concurrent("a membership change", () => {
-  it.scoped("that has already been made succeeds without another change", () =>
+  it.effect("that has already been made succeeds without another change", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       yield* elapse(cluster.leader)
@@ -125,7 +125,7 @@ describe.concurrent("a membership change", () => {
       assert.strictEqual(cluster.status("n2").membership.index, index)
     }))
 
-  it.scoped("is refused with a reason", () =>
+  it.effect("is refused with a reason", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       yield* elapse(cluster.leader)
@@ -143,7 +143,7 @@ describe.concurrent("a membership change", () => {
       assert.strictEqual(yield* why({ remove: ["n4"] }), "MembershipChanged")
     }))
 
-  it.scoped("waits for a leader until its deadline, and is then refused", () =>
+  it.effect("waits for a leader until its deadline, and is then refused", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       for (const id of cluster.ids) cluster.hub.isolate(id)
@@ -151,7 +151,7 @@ describe.concurrent("a membership change", () => {
       assert.strictEqual(short(outcome), "NoLeader")
     }))
 
-  it.scoped("may have an unknown outcome if the leader's response is lost", () =>
+  it.effect("may have an unknown outcome if the leader's response is lost", () =>
     Effect.gen(function*() {
       const cluster = yield* three
       const leader = yield* elapse(cluster.leader)
@@ -161,7 +161,7 @@ describe.concurrent("a membership change", () => {
       assert.include(["UnknownOutcome", "MembershipChanged"], outcome._tag)
     }))
 
-  it.scoped.each([1, 2, 3])(
+  it.effect.each([1, 2, 3])(
     "is made once, even if messages are lost or repeated: seed %i",
     (seed) =>
       Effect.gen(function*() {

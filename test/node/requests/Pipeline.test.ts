@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
+import { itHolds } from "../../Properties.js"
 import { Pipeline } from "../../../src/node/requests/Pipeline.js"
 
 interface Request {
@@ -13,7 +14,7 @@ describe("the requests of one client", () => {
   // Events: a request arrives, the next write is applied, or the first request is answered.
   const event = fc.constantFrom("read", "write", "apply", "answer")
 
-  it.prop("take effect in order, no matter when they are answered", [
+  itHolds("take effect in order, no matter when they are answered", [
     fc.array(event, { maxLength: 60 })
   ], ([events]) => {
     const pipeline = new Pipeline<Request>()

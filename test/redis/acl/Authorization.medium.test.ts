@@ -20,7 +20,7 @@ const noCommand = (name: string) =>
 const WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled."
 
 describe("a user with rules", () => {
-  it.scopedLive("has its permissions from the request after AUTH or HELLO, until RESET", () =>
+  it.live("has its permissions from the request after AUTH or HELLO, until RESET", () =>
     Effect.gen(function*() {
       const { admin, logIn } = yield* serve({ ann: APP })
       for (const login of ["AUTH", "HELLO 2 AUTH"]) {
@@ -41,34 +41,34 @@ describe("a user with rules", () => {
       expect(yield* admin.ask("DBSIZE")).toBe("0")
     }))
 
-  it.scopedLive("has its permissions after a transaction that contains AUTH", () =>
+  it.live("has its permissions after a transaction that contains AUTH", () =>
     Effect.gen(function*() {
       const { admin } = yield* serve({ ann: APP })
       expect(yield* admin.all("MULTI", `AUTH ann ${PASSWORD}`, "EXEC", "SET other 1"))
         .toEqual(["OK", "QUEUED", ["OK"], NO_KEY])
     }))
 
-  it.scopedLive("cannot run an operator's command that follows AUTH within a transaction", () =>
+  it.live("cannot run an operator's command that follows AUTH within a transaction", () =>
     Effect.gen(function*() {
       const { admin } = yield* serve({ ann: APP })
       const replies = yield* admin.all("MULTI", `AUTH ann ${PASSWORD}`, "ACL USERS", "EXEC")
       expect(replies.at(-1)).toEqual(["OK", noCommand("acl|users")])
     }))
 
-  it.scopedLive("cannot log in while it is off", () =>
+  it.live("cannot log in while it is off", () =>
     Effect.gen(function*() {
       const { where } = yield* serve({ ann: `off ${APP}` })
       expect(yield* (yield* connect(where)).ask(`AUTH ann ${PASSWORD}`)).toBe(WRONGPASS)
     }))
 
-  it.scopedLive("may be \"default\", with the password that is given separately", () =>
+  it.live("may be \"default\", with the password that is given separately", () =>
     Effect.gen(function*() {
       const { where } = yield* serve({ default: APP }, { password: "other" })
       expect(yield* (yield* connect(where)).all(`AUTH ${PASSWORD}`, "AUTH other", "GET a"))
         .toEqual([WRONGPASS, "OK", NO_KEY])
     }))
 
-  it.scopedLive("is shown with its rules by ACL LIST and ACL GETUSER", () =>
+  it.live("is shown with its rules by ACL LIST and ACL GETUSER", () =>
     Effect.gen(function*() {
       const { admin } = yield* serve({ ann: "off +@READ -keys %R~a ~b &news", bob: "on" })
       expect(yield* admin.ask("ACL LIST")).toEqual([
@@ -88,7 +88,7 @@ describe("a user with rules", () => {
       )
     }))
 
-  it.scopedLive("must be permitted to read a key whose value it compares or counts", () =>
+  it.live("must be permitted to read a key whose value it compares or counts", () =>
     Effect.gen(function*() {
       const ann = yield* (yield* serve({ ann: "+@all %W~a" })).logIn("ann")
       expect(yield* ann.ask("SET a 1")).toBe("OK")
@@ -104,7 +104,7 @@ describe("a user with rules", () => {
       }
     }))
 
-  it.scopedLive("cannot change the cluster without @dangerous, but can choose how it reads", () =>
+  it.live("cannot change the cluster without @dangerous, but can choose how it reads", () =>
     Effect.gen(function*() {
       const ann = yield* (yield* serve({ ann: APP })).logIn("ann")
       for (
@@ -125,14 +125,14 @@ describe("a user with rules", () => {
       ])
     }))
 
-  it.scopedLive("must be permitted to read all keys for a backup", () =>
+  it.live("must be permitted to read all keys for a backup", () =>
     Effect.gen(function*() {
       const { admin, logIn } = yield* serve({ ann: "+@all ~app:* %W~*", bob: "+raft|backup %R~*" })
       expect(yield* (yield* logIn("ann")).ask("RAFT BACKUP")).toMatch(/^NOPERM .* read all keys/)
       expect(yield* admin.ask("ACL DRYRUN bob RAFT BACKUP")).toBe("OK")
     }))
 
-  it.scopedLive("needs the permissions for the command within RAFT READ", () =>
+  it.live("needs the permissions for the command within RAFT READ", () =>
     Effect.gen(function*() {
       const ann = yield* (yield* serve({ ann: APP })).logIn("ann")
       const lines = ["GET other", "KEYS *", "SUBSCRIBE other"].map((line) =>
@@ -142,7 +142,7 @@ describe("a user with rules", () => {
         .toEqual([NO_KEY, "OK", noCommand("keys"), NO_CHANNEL])
     }))
 
-  it.scopedLive("has its whole transaction discarded if a command is refused", () =>
+  it.live("has its whole transaction discarded if a command is refused", () =>
     Effect.gen(function*() {
       const ann = yield* (yield* serve({ ann: APP })).logIn("ann")
       expect(
@@ -151,7 +151,7 @@ describe("a user with rules", () => {
         .toEqual([NO_KEY, "OK", "QUEUED", NO_KEY, expect.stringMatching(/^EXECABORT/), null])
     }))
 
-  it.scopedLive("subscribes only to its channels, and to the very patterns that it has", () =>
+  it.live("subscribes only to its channels, and to the very patterns that it has", () =>
     Effect.gen(function*() {
       const ann = yield* (yield* serve({ ann: APP })).logIn("ann")
       const refused = [
@@ -169,7 +169,7 @@ describe("a user with rules", () => {
 describe("a user with key patterns", () => {
   const others = Array.from({ length: 500 }, (_, at) => `other:${at} 1`).join(" ")
 
-  it.scopedLive("sees only its own keys in lists of keys", () =>
+  it.live("sees only its own keys in lists of keys", () =>
     Effect.gen(function*() {
       const { admin, logIn } = yield* serve({ ann: "+@all ~app:*" })
       const ann = yield* logIn("ann")
@@ -197,7 +197,7 @@ describe("a user with key patterns", () => {
       }
     }))
 
-  it.scopedLive("receives keyspace notifications only for its own keys", () =>
+  it.live("receives keyspace notifications only for its own keys", () =>
     Effect.gen(function*() {
       const rules = { ann: "+@all ~app:* &*" }
       const { admin, logIn } = yield* serve(rules, { notifyKeyspaceEvents: "KEA" })
@@ -210,7 +210,7 @@ describe("a user with key patterns", () => {
       ])
     }))
 
-  it.scopedLive("receives invalidations only for its own keys, also by BCAST and REDIRECT", () =>
+  it.live("receives invalidations only for its own keys, also by BCAST and REDIRECT", () =>
     Effect.gen(function*() {
       const { admin, logIn } = yield* serve({ ann: APP })
       const [direct, source, target] = yield* Effect.all([logIn("ann"), logIn("ann"), logIn("ann")])
@@ -224,7 +224,7 @@ describe("a user with key patterns", () => {
       expect(yield* target.next).toEqual(["message", "__redis__:invalidate", ["app:1"]])
     }))
 
-  it.scopedLive("is told that all keys have changed if another user redirects a key to it", () =>
+  it.live("is told that all keys have changed if another user redirects a key to it", () =>
     Effect.gen(function*() {
       const { admin, logIn } = yield* serve({ ann: APP })
       const ann = yield* logIn("ann")
@@ -239,7 +239,7 @@ describe("a user with key patterns", () => {
     expect(patterns.steps).toBeLessThanOrEqual(2 * Pattern.STEPS_LIMIT + 1)
   })
 
-  it.scopedLive("has a limit on the work for one request", () =>
+  it.live("has a limit on the work for one request", () =>
     Effect.gen(function*() {
       const ann = yield* (yield* serve({ ann: "+@all ~*aaaaaaaab" })).logIn("ann")
       const key = `${"a".repeat(5_000)}b`
@@ -250,7 +250,7 @@ describe("a user with key patterns", () => {
 })
 
 describe("ACL LOAD", () => {
-  it.scopedLive("changes the permissions of open connections, and adds users", () =>
+  it.live("changes the permissions of open connections, and adds users", () =>
     Effect.gen(function*() {
       const { load, logIn } = yield* serve({ ann: "", bob: APP })
       const [ann, bob] = yield* Effect.all([logIn("ann"), logIn("bob")])
@@ -260,7 +260,7 @@ describe("ACL LOAD", () => {
       expect(yield* (yield* logIn("eve")).ask("ACL WHOAMI")).toBe("eve")
     }))
 
-  it.scopedLive("applies to requests that change nothing, and to the calls of such scripts", () =>
+  it.live("applies to requests that change nothing, and to the calls of such scripts", () =>
     Effect.gen(function*() {
       const { load, logIn } = yield* serve({ ann: "" })
       const ann = yield* logIn("ann")
@@ -270,38 +270,38 @@ describe("ACL LOAD", () => {
       expect(yield* ann.all(...idle)).toEqual([NO_KEY, expect.stringMatching(/can't access/)])
     }))
 
-  it.scopedLive("ends a wait for a key that the user may not read any more", () =>
+  it.live("ends a wait for a key that the user may not read any more", () =>
     Effect.gen(function*() {
       const { admin, load, logIn } = yield* serve({ ann: "" })
       const ann = yield* logIn("ann")
-      const waiting = yield* Effect.fork(ann.ask("BZPOPMIN other 0"))
+      const waiting = yield* Effect.forkChild(ann.ask("BZPOPMIN other 0"))
       yield* Effect.repeat(admin.ask("CLIENT LIST"), { until: (all) => /flags=b/.test(`${all}`) })
       yield* load({ ann: APP })
       expect(yield* waiting).toBe(NO_KEY)
     }))
 
-  it.scopedLive("applies to the requests that were sent together with it", () =>
+  it.live("applies to the requests that were sent together with it", () =>
     Effect.gen(function*() {
       const { admin, usersFile } = yield* serve({})
       writeFileSync(usersFile, `admin ${HASH} ${APP}`)
       expect(yield* admin.all("ACL LOAD", "SET other 1")).toEqual(["OK", NO_KEY])
     }))
 
-  it.scopedLive("withdraws a password that was used before", () =>
+  it.live("withdraws a password that was used before", () =>
     Effect.gen(function*() {
       const { admin, load } = yield* serve({})
       expect(yield* load(`admin ${HASH.replace(/\$[^$]+$/, "$$a2V5")}`)).toBe("OK")
       expect(yield* admin.ask(`AUTH admin ${PASSWORD}`)).toBe(WRONGPASS)
     }))
 
-  it.scopedLive("takes a hash that scrypt refuses, which then matches no password", () =>
+  it.live("takes a hash that scrypt refuses, which then matches no password", () =>
     Effect.gen(function*() {
       const { admin, load } = yield* serve({})
       expect(yield* load(`admin ${HASH.replace("ln=1,r=8", "ln=16,r=1")}`)).toBe("OK")
       expect(yield* admin.ask(`AUTH admin ${PASSWORD}`)).toBe(WRONGPASS)
     }))
 
-  it.scopedLive("closes the connections of users that are removed or off, its own last", () =>
+  it.live("closes the connections of users that are removed or off, its own last", () =>
     Effect.gen(function*() {
       const { admin, load, logIn } = yield* serve({ ann: APP, bob: APP })
       const [ann, bob] = yield* Effect.all([logIn("ann"), logIn("bob")])
@@ -309,7 +309,7 @@ describe("ACL LOAD", () => {
       for (const { next } of [ann, bob, admin]) expect(yield* next).toBe("(closed)")
     }))
 
-  it.scopedLive("closes the connections that lose a subscription or invalidations", () =>
+  it.live("closes the connections that lose a subscription or invalidations", () =>
     Effect.gen(function*() {
       const { admin, load, logIn } = yield* serve({ ann: APP })
       const after = (line: string) => Effect.tap(logIn("ann"), (ann) => ann.ask(line))
@@ -327,7 +327,7 @@ describe("ACL LOAD", () => {
       expect(yield* kept.next).toEqual(["message", "news", "1"])
     }))
 
-  it.scopedLive("makes EXEC discard a transaction only if a command has lost its permission", () =>
+  it.live("makes EXEC discard a transaction only if a command has lost its permission", () =>
     Effect.gen(function*() {
       const { admin, load, logIn } = yield* serve({ ann: "" })
       const [one, other] = yield* Effect.all([logIn("ann"), logIn("ann")])
@@ -339,7 +339,7 @@ describe("ACL LOAD", () => {
       expect(yield* admin.ask("KEYS *")).toEqual(["app:2"])
     }))
 
-  it.scopedLive.each([
+  it.live.each([
     ["GET other"],
     ["MULTI; GET other; EXEC"],
     ["WATCH app:1; MULTI; GET other; EXEC"],
@@ -364,7 +364,7 @@ describe("ACL LOAD", () => {
       })
   )
 
-  it.scopedLive.each(
+  it.live.each(
     [
       ["changed", APP, /EXECABORT .* have changed while its scripts waited/],
       ["the same", `${APP} ~other`, /secret/]
@@ -390,7 +390,7 @@ describe("ACL LOAD", () => {
       })
   )
 
-  it.scopedLive.each([["GET other"], ["MULTI; GET other; EXEC"]])(
+  it.live.each([["GET other"], ["MULTI; GET other; EXEC"]])(
     "applies to %s, which runs early because a later write is applied",
     ([requests]) =>
       Effect.gen(function*() {
@@ -402,7 +402,7 @@ describe("ACL LOAD", () => {
         yield* ann.ask(`AUTH ann ${PASSWORD}`)
         const before = node.calls.length
         node.held = true
-        const replies = yield* Effect.fork(ann.all(...requests!.split("; "), "SET app:1 1"))
+        const replies = yield* Effect.forkChild(ann.all(...requests!.split("; "), "SET app:1 1"))
         const calls = yield* Effect.promise(() => node.called(before + 2))
         writeFileSync(usersFile, textOf({ ann: APP }))
         yield* admin.ask("ACL LOAD")
@@ -411,7 +411,7 @@ describe("ACL LOAD", () => {
       })
   )
 
-  it.scopedLive("keeps the users if the file is wrong, empty or missing", () =>
+  it.live("keeps the users if the file is wrong, empty or missing", () =>
     Effect.gen(function*() {
       const { admin, load, usersFile } = yield* serve({ ann: APP })
       const before = yield* admin.ask("ACL LIST")

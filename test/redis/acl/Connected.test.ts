@@ -9,7 +9,7 @@ const RULES = "+raft|link +get +set +del +scan +publish +subscribe ~shop:* &news
 const NOT_PERMITTED = /no permissions/
 
 describe("connect() as a user with rules", () => {
-  it.scopedLive("can make the calls within its patterns, and no others", () =>
+  it.live("can make the calls within its patterns, and no others", () =>
     Effect.gen(function*() {
       const { admin, where } = yield* serve({ ann: RULES })
       yield* admin.ask("SET other 1")

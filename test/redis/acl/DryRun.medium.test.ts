@@ -76,7 +76,7 @@ const requestsOf = (
 }
 
 describe("ACL DRYRUN", () => {
-  it.scopedLive.skipIf(!RedisPair.isInstalled)(
+  it.live.skipIf(!RedisPair.isInstalled)(
     "agrees with Redis for every command that both have",
     () =>
       Effect.gen(function*() {
@@ -111,7 +111,7 @@ describe("ACL DRYRUN", () => {
       })
   )
 
-  it.scopedLive("foretells which commands on keys are refused, also in a transaction", () =>
+  it.live("foretells which commands on keys are refused, also in a transaction", () =>
     Effect.gen(function*() {
       const { admin, logIn } = yield* Guarded.serve(USERS)
       const requests = [

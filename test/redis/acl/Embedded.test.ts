@@ -8,7 +8,7 @@ import { temporaryFolder } from "../../live/TemporaryFolder.js"
 import { connect, PASSWORD, textOf } from "./Guarded.js"
 
 describe("the option redis.usersFile", () => {
-  it.scopedLive("restricts Redis clients, and keeps a node with a wrong file from starting", () =>
+  it.live("restricts Redis clients, and keeps a node with a wrong file from starting", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const [peerPort, port] = yield* Effect.all([freePort, freePort])

@@ -1,5 +1,5 @@
 /** A node without a disk whose Redis server has a users file, and clients that log in to it. */
-import { Effect, Layer, Logger, LogLevel } from "effect"
+import { Effect, Layer, References } from "effect"
 import { scryptSync } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import type * as Net from "node:net"
@@ -80,7 +80,7 @@ export const serve = (users: Listed, options: Partial<RedisServer.Options> = {})
     writeFileSync(usersFile, textOf(users))
     const server = RedisServer.layer({ host: "127.0.0.1", port: 0, usersFile, ...options })
     const services = yield* Layer.build(Layer.provide(server, RaftCache.layerMemory)).pipe(
-      Logger.withMinimumLogLevel(LogLevel.Warning)
+      Effect.provideService(References.MinimumLogLevel, "Warn")
     )
     const where = yield* Effect.provide(RedisServer.RedisServer, services)
     const logIn = (name: string) =>

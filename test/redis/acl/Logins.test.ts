@@ -3,12 +3,12 @@ import { Effect, Logger } from "effect"
 import { RawClient, request } from "../RawClient.js"
 import { connect, PASSWORD, serve } from "./Guarded.js"
 
-it.scopedLive("refused logins are logged once for each user, without any secret", () =>
+it.live("refused logins are logged once for each user, without any secret", () =>
   Effect.gen(function*() {
     const lines: Array<string> = []
     const logger = Logger.map(Logger.logfmtLogger, (line) => void lines.push(line))
     const { where } = yield* serve({ ann: "", bob: "off" }).pipe(
-      Effect.provide(Logger.replace(Logger.defaultLogger, logger))
+      Effect.provide(Logger.layer([logger]))
     )
     const session = yield* connect(where)
     yield* session.all("AUTH ann hidden1", "AUTH ann hidden2", "AUTH hidden3 ann", "AUTH hidden4 x")
@@ -24,7 +24,7 @@ it.scopedLive("refused logins are logged once for each user, without any secret"
     expect(lines.join()).not.toMatch(new RegExp(`hidden|${PASSWORD}`))
   }))
 
-it.scopedLive("half-closed connections that share a check all get their replies", () =>
+it.live("half-closed connections that share a check all get their replies", () =>
   Effect.gen(function*() {
     const { where } = yield* serve({ ann: "" })
     const text = request("AUTH", "ann", "old") + request("AUTH", "ann", PASSWORD) + request("PING")

@@ -16,7 +16,7 @@ const NO_CHANNEL = `${DENIED}publish to the channel mentioned in the command`
 const PATTERNS = "~app:* %R~read:* %W~write:* &news"
 
 describe("a script of a user with rules", () => {
-  it.scopedLive.each([
+  it.live.each([
     ["most commands", `+@all -@dangerous +keys ${PATTERNS}`],
     ["few commands", `+eval +multi +exec +get +set +incr +publish +keys ${PATTERNS}`]
   ])("may call what the user may send, with %s", ([, rules]) =>
@@ -43,7 +43,7 @@ describe("a script of a user with rules", () => {
       expect(yield* admin.ask(calling("GET secret"))).toBe("1")
     }))
 
-  it.scopedLive("has the rules that are in force at EXEC, also after WATCH", () =>
+  it.live("has the rules that are in force at EXEC, also after WATCH", () =>
     Effect.gen(function*() {
       const { load, logIn } = yield* serve({ ann: "+@all ~*" })
       const ann = yield* logIn("ann")
@@ -52,7 +52,7 @@ describe("a script of a user with rules", () => {
       expect(yield* ann.ask("EXEC")).toEqual([NO_COMMAND])
     }))
 
-  it.scopedLive("can ask for its permissions, and needs them for the keys that it declares", () =>
+  it.live("can ask for its permissions, and needs them for the keys that it declares", () =>
     Effect.gen(function*() {
       const ann = yield* (yield* serve({ ann: "+@all ~app:*" })).logIn("ann")
       const check = "EVAL_RO return(redis.acl_check_cmd('get',ARGV[1])) 0"
@@ -60,7 +60,7 @@ describe("a script of a user with rules", () => {
         .toEqual(["1", null, expect.stringMatching(/^NOPERM/)])
     }))
 
-  it.scopedLive("is refused if the rules are too long for an entry", () =>
+  it.live("is refused if the rules are too long for an entry", () =>
     Effect.gen(function*() {
       const { logIn } = yield* serve({ ann: `+@all ~${"a".repeat(EncodedRights.LIMIT_BYTES)}` })
       const replies = yield* (yield* logIn("ann")).all(
@@ -75,7 +75,7 @@ describe("a script of a user with rules", () => {
 })
 
 describe("a script at a server", () => {
-  it.scopedLive("has the server's limit of work, also in a transaction", () =>
+  it.live("has the server's limit of work, also in a transaction", () =>
     Effect.gen(function*() {
       const { admin } = yield* serve({}, { scriptWorkLimit: 2 ** 20 })
       const endless = "EVAL while(1)do\nend 0"
@@ -84,7 +84,7 @@ describe("a script at a server", () => {
         .toEqual([stopped, "OK", "QUEUED", stopped])
     }))
 
-  it.scopedLive("has a long reply written whole, before the next one", () =>
+  it.live("has a long reply written whole, before the next one", () =>
     Effect.gen(function*() {
       const { admin } = yield* serve({})
       const script = "local\tt={}for\ti=1,3000\tdo\tt[i]={i}end\treturn\tt"
@@ -92,7 +92,7 @@ describe("a script at a server", () => {
         .toEqual([Array.from({ length: 3000 }, (_, at) => [`${at + 1}`]), "PONG"])
     }))
 
-  it.scopedLive("does not disturb the counts of receivers in its transaction", () =>
+  it.live("does not disturb the counts of receivers in its transaction", () =>
     Effect.gen(function*() {
       const { admin, logIn } = yield* serve({})
       const subscriber = yield* logIn("admin")
@@ -107,7 +107,7 @@ describe("a script at a server", () => {
       expect(yield* subscriber.next).toEqual(["message", "news", "a"])
     }))
 
-  it.scopedLive.each([["EVAL"], ["EVAL_RO"], ["MULTI", "EVAL", "EXEC"]])(
+  it.live.each([["EVAL"], ["EVAL_RO"], ["MULTI", "EVAL", "EXEC"]])(
     "has the keys that it declares tracked: %#",
     (names) =>
       Effect.gen(function*() {

@@ -19,7 +19,7 @@ const guarded = Effect.gen(function*() {
 })
 
 describe("a client of a server with passwords", () => {
-  it.scopedLive("must authenticate before any command", () =>
+  it.live("must authenticate before any command", () =>
     Effect.gen(function*() {
       const { converse, node } = yield* guarded
       const replies = yield* converse(
@@ -35,7 +35,7 @@ describe("a client of a server with passwords", () => {
       expect(node.calls).toEqual([])
     }))
 
-  it.scopedLive("sees that a password is set, but not which, and cannot change it", () =>
+  it.live("sees that a password is set, but not which, and cannot change it", () =>
     Effect.gen(function*() {
       const { converse } = yield* guarded
       const replies = yield* converse(
@@ -51,7 +51,7 @@ describe("a client of a server with passwords", () => {
     }))
 
   // As in Redis 7.0, which also reports unknown commands and wrong numbers of arguments before.
-  it.scopedLive("may send AUTH, HELLO with AUTH, RESET and QUIT before it authenticates", () =>
+  it.live("may send AUTH, HELLO with AUTH, RESET and QUIT before it authenticates", () =>
     Effect.gen(function*() {
       const { converse } = yield* guarded
       const replies = yield* converse(
@@ -74,7 +74,7 @@ describe("a client of a server with passwords", () => {
       )
     }))
 
-  it.scopedLive("is rejected by HELLO with a wrong AUTH option, even if a right one follows", () =>
+  it.live("is rejected by HELLO with a wrong AUTH option, even if a right one follows", () =>
     Effect.gen(function*() {
       const { converse } = yield* guarded
       const replies = yield* converse(
@@ -86,7 +86,7 @@ describe("a client of a server with passwords", () => {
       expect(replies).toBe(`${WRONGPASS}+OK\r\n$3\r\none\r\n$7\r\ndefault\r\n`)
     }))
 
-  it.scopedLive("is served after AUTH, even in the same pipeline, until it sends RESET", () =>
+  it.live("is served after AUTH, even in the same pipeline, until it sends RESET", () =>
     Effect.gen(function*() {
       const { converse } = yield* guarded
       const replies = yield* converse(
@@ -105,7 +105,7 @@ describe("a client of a server with passwords", () => {
       )
     }))
 
-  it.scopedLive("cannot send MULTI before AUTH, and can switch users in a transaction", () =>
+  it.live("cannot send MULTI before AUTH, and can switch users in a transaction", () =>
     Effect.gen(function*() {
       const { converse } = yield* guarded
       const replies = yield* converse(
@@ -126,7 +126,7 @@ describe("a client of a server with passwords", () => {
     }))
 
   // As in Redis 7.0. Within a pipeline, the limits depend on whether AUTH has succeeded.
-  it.scopedLive("may send only short requests until it is authenticated", () =>
+  it.live("may send only short requests until it is authenticated", () =>
     Effect.gen(function*() {
       const { connect, converse } = yield* guarded
       const broad = request("ECHO", "x".repeat(Resp.UNAUTHENTICATED_BULK_LIMIT_BYTES + 1))
@@ -155,7 +155,7 @@ describe("a client of a server with passwords", () => {
       expect(yield* Effect.promise(() => client.ended())).toBe(reset + tooMany)
     }))
 
-  it.scopedLive("is counted in INFO if its password is wrong", () =>
+  it.live("is counted in INFO if its password is wrong", () =>
     Effect.gen(function*() {
       const { converse, where } = yield* guarded
       yield* converse(request("AUTH", "wrong"))
@@ -164,7 +164,7 @@ describe("a client of a server with passwords", () => {
       expect(info).toContain("acl_access_denied_auth:1\r\n")
     }))
 
-  it.scopedLive("sees the users in the replies to ACL, but not their passwords", () =>
+  it.live("sees the users in the replies to ACL, but not their passwords", () =>
     Effect.gen(function*() {
       const { where } = yield* guarded
       const credentials = { user: "ann", password: "hers" }
@@ -182,7 +182,7 @@ describe("a client of a server with passwords", () => {
       expect(yield* ask("GETUSER", "nobody")).toBeNull()
     }))
 
-  it.scopedLive("reports WRONGPASS and NOAUTH if it is the program's own client", () =>
+  it.live("reports WRONGPASS and NOAUTH if it is the program's own client", () =>
     Effect.gen(function*() {
       const { where } = yield* guarded
       const wrong = { ...where, credentials: { user: "ann", password: "secret" } }
@@ -193,7 +193,7 @@ describe("a client of a server with passwords", () => {
 })
 
 describe("protected mode", () => {
-  it.scopedLive("does not let a server without a password listen beyond the local machine", () =>
+  it.live("does not let a server without a password listen beyond the local machine", () =>
     Effect.gen(function*() {
       for (const host of ["0.0.0.0", "::", "192.0.2.1"]) {
         const error = yield* Effect.flip(serve({ host }))

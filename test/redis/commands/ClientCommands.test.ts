@@ -38,7 +38,7 @@ const two = Effect.gen(function*() {
 const ended = (client: RawClient) => Effect.promise(() => client.ended())
 
 describe("CLIENT", () => {
-  it.scopedLive("LIST lists all connections, or those with the given ids", () =>
+  it.live("LIST lists all connections, or those with the given ids", () =>
     Effect.gen(function*() {
       const [one, other] = yield* two
       const id = yield* idOf(one)
@@ -58,7 +58,7 @@ describe("CLIENT", () => {
         .toMatch(new RegExp(`^\\$\\d+\r\nid=${id + 1} .*\n\r\n$`))
     }))
 
-  it.scopedLive("knows no id of another node's client, which a proxy may bring along", () =>
+  it.live("knows no id of another node's client, which a proxy may bring along", () =>
     Effect.gen(function*() {
       const [elsewhere] = yield* two
       const id = String(yield* idOf(elsewhere))
@@ -70,7 +70,7 @@ describe("CLIENT", () => {
       expect(yield* ask(client, "CLIENT", "KILL", "ID", id)).toBe(":0\r\n")
     }))
 
-  it.scopedLive("ID has at most 14 digits, beyond which Lua clients round a number", () =>
+  it.live("ID has at most 14 digits, beyond which Lua clients round a number", () =>
     Effect.gen(function*() {
       const connections = 10 ** 13
       for (const id of ["n1", "n2", "n3", "raftcache-0", "raftcache-1", "raftcache-2"]) {
@@ -79,14 +79,14 @@ describe("CLIENT", () => {
       }
     }))
 
-  it.scopedLive("KILL closes the connection with the given address", () =>
+  it.live("KILL closes the connection with the given address", () =>
     Effect.gen(function*() {
       const [one, other] = yield* two
       expect(yield* ask(one, "CLIENT", "KILL", addressOf(other))).toBe("+OK\r\n")
       yield* ended(other)
     }))
 
-  it.scopedLive("KILL closes the connections that match all filters, except its own", () =>
+  it.live("KILL closes the connections that match all filters, except its own", () =>
     Effect.gen(function*() {
       const [one, other] = yield* two
       const otherId = String((yield* idOf(one)) + 1)
@@ -98,7 +98,7 @@ describe("CLIENT", () => {
       expect(yield* ask(one, "PING")).toBe("+PONG\r\n")
     }))
 
-  it.scopedLive("KILL with MAXAGE closes the connections of at least that many seconds", () =>
+  it.live("KILL with MAXAGE closes the connections of at least that many seconds", () =>
     Effect.gen(function*() {
       const now = vi.spyOn(EventLoopLive.service, "nowMillis").mockReturnValue(0)
       yield* Effect.addFinalizer(() => Effect.sync(() => now.mockRestore()))
@@ -113,7 +113,7 @@ describe("CLIENT", () => {
       yield* ended(other)
     }))
 
-  it.scopedLive("KILL with SKIPME no replies before it closes its own connection", () =>
+  it.live("KILL with SKIPME no replies before it closes its own connection", () =>
     Effect.gen(function*() {
       const [one] = yield* two
       const id = String(yield* idOf(one))
@@ -123,7 +123,7 @@ describe("CLIENT", () => {
 })
 
 describe("WAIT", () => {
-  it.scopedLive("counts the other nodes of the majority that has stored the earlier writes", () =>
+  it.live("counts the other nodes of the majority that has stored the earlier writes", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       // Two voters and a learner.
@@ -134,7 +134,7 @@ describe("WAIT", () => {
 })
 
 describe("INFO", () => {
-  it.scopedLive("counts the keys that have expired", () =>
+  it.live("counts the keys that have expired", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const one = yield* connect
@@ -145,7 +145,7 @@ describe("INFO", () => {
 })
 
 describe("CONFIG RESETSTAT", () => {
-  it.scopedLive("resets the counters, but not the ids of connections", () =>
+  it.live("resets the counters, but not the ids of connections", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
       const one = yield* connect

@@ -16,7 +16,7 @@ const cluster = Effect.suspend(() => {
 })
 
 describe("CLUSTER", () => {
-  it.scopedLive("SLOTS returns one range of slots with the connected nodes, the leader first", () =>
+  it.live("SLOTS returns one range of slots with the connected nodes, the leader first", () =>
     Effect.gen(function*() {
       const { ask, node, where: { port } } = yield* cluster
       const n1 = [HOST, port, nameOf("n1"), []]
@@ -30,7 +30,7 @@ describe("CLUSTER", () => {
       expect(yield* ask("CLUSTER", "SLOTS")).toEqual([[0, 16_383, n3, n1]])
     }))
 
-  it.scopedLive("SLOTS lists all members at a node that is cut off, but not in an election", () =>
+  it.live("SLOTS lists all members at a node that is cut off, but not in an election", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* cluster
       const listed = (name: string, pattern: RegExp) =>
@@ -43,7 +43,7 @@ describe("CLUSTER", () => {
       expect(yield* listed("SHARDS", /online|fail/g)).toEqual(["online", "fail", "fail"])
     }))
 
-  it.scopedLive("SLOTS lists the node itself first while no address of a leader is known", () =>
+  it.live("SLOTS lists the node itself first while no address of a leader is known", () =>
     Effect.gen(function*() {
       const { ask, node, where: { port } } = yield* cluster
       const first = `[[0,16383,["${HOST}",${port},`
@@ -59,7 +59,7 @@ describe("CLUSTER", () => {
       expect(yield* slots).toContain(first)
     }))
 
-  it.scopedLive("SLOTS returns the announced address, or else the one that the client uses", () =>
+  it.live("SLOTS returns the announced address, or else the one that the client uses", () =>
     Effect.gen(function*() {
       const announce = { host: "cache.example.org", port: 16_379 }
       const told = yield* serve({ announce })
@@ -75,7 +75,7 @@ describe("CLUSTER", () => {
       ])
     }))
 
-  it.scopedLive("SHARDS returns the same nodes with named fields", () =>
+  it.live("SHARDS returns the same nodes with named fields", () =>
     Effect.gen(function*() {
       const { ask, node, where: { port } } = yield* serve()
       node.leader = "n2"
@@ -90,7 +90,7 @@ describe("CLUSTER", () => {
       )
     }))
 
-  it.scopedLive("NODES returns a line for each member, even if its address is unknown", () =>
+  it.live("NODES returns a line for each member, even if its address is unknown", () =>
     Effect.gen(function*() {
       const { ask, node, where: { port } } = yield* cluster
       node.leader = "n2"
@@ -105,13 +105,13 @@ describe("CLUSTER", () => {
       expect(yield* ask("CLUSTER", "MYID")).toBe(n1)
     }))
 
-  it.scopedLive("MYSHARDID depends only on the cluster", () =>
+  it.live("MYSHARDID depends only on the cluster", () =>
     Effect.gen(function*() {
       const { ask } = yield* cluster
       expect(yield* ask("CLUSTER", "MYSHARDID")).toBe(nameOf(""))
     }))
 
-  it.scopedLive("INFO reports that all slots are served", () =>
+  it.live("INFO reports that all slots are served", () =>
     Effect.gen(function*() {
       const { ask } = yield* cluster
       expect(yield* ask("CLUSTER", "INFO")).toBe(
@@ -121,7 +121,7 @@ describe("CLUSTER", () => {
       )
     }))
 
-  it.scopedLive("COUNTKEYSINSLOT and GETKEYSINSLOT find the keys of a slot", () =>
+  it.live("COUNTKEYSINSLOT and GETKEYSINSLOT find the keys of a slot", () =>
     Effect.gen(function*() {
       const { converse } = yield* cluster
       const replies = yield* converse(
@@ -135,7 +135,7 @@ describe("CLUSTER", () => {
       expect(replies).toBe("+OK\r\n:2\r\n*1\r\n$6\r\n{foo}2\r\n*0\r\n*0\r\n:12182\r\n")
     }))
 
-  it.scopedLive("redirects writes to the leader for a client that has sent READONLY", () =>
+  it.live("redirects writes to the leader for a client that has sent READONLY", () =>
     Effect.gen(function*() {
       const { converse, node } = yield* cluster
       const moved = "-MOVED 12182 10.0.0.2:6380\r\n"
@@ -157,7 +157,7 @@ describe("CLUSTER", () => {
       }
     }))
 
-  it.scopedLive("redirects no write that has no key, or while no other leader is reachable", () =>
+  it.live("redirects no write that has no key, or while no other leader is reachable", () =>
     Effect.gen(function*() {
       const { converse, node } = yield* cluster
       const asked = [request("READONLY"), request("SET", "foo", "1"), request("FLUSHALL")]
@@ -171,7 +171,7 @@ describe("CLUSTER", () => {
     }))
 
   // The error messages of Redis 7.0 with cluster support enabled.
-  it.scopedLive.each<[ReadonlyArray<string>, string]>([
+  it.live.each<[ReadonlyArray<string>, string]>([
     [["COUNTKEYSINSLOT", "16384"], "ERR Invalid slot"],
     [["COUNTKEYSINSLOT", "x"], "ERR value is not an integer or out of range"],
     [["GETKEYSINSLOT", "-1", "1"], "ERR Invalid slot or number of keys"],

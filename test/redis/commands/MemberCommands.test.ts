@@ -30,7 +30,7 @@ const serve = Effect.gen(function*() {
 })
 
 describe("RAFT", () => {
-  it.scopedLive("MEMBERS returns the id, address, role, lag and connection of each member", () =>
+  it.live("MEMBERS returns the id, address, role, lag and connection of each member", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* serve
       node.disconnected.add("n3")
@@ -48,7 +48,7 @@ describe("RAFT", () => {
       ])
     }))
 
-  it.scopedLive("ADD, REMOVE and REPLACE request one change each, and return its index", () =>
+  it.live("ADD, REMOVE and REPLACE request one change each, and return its index", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* serve
       const n4 = { id: "n4", address: "10.0.0.4:7101" }
@@ -69,7 +69,7 @@ describe("RAFT", () => {
       ])
     }))
 
-  it.scopedLive("rejects an invalid change without asking the node", () =>
+  it.live("rejects an invalid change without asking the node", () =>
     Effect.gen(function*() {
       const { node, refusal } = yield* serve
       expect(yield* refusal("RAFT", "ADD", "n4")).toBe("ERR \"n4\" is not id=host:port")
@@ -89,7 +89,7 @@ describe("RAFT", () => {
       expect(node.changes).toEqual([])
     }))
 
-  it.scopedLive("reports why a change has failed, and whether to try again", () =>
+  it.live("reports why a change has failed, and whether to try again", () =>
     Effect.gen(function*() {
       const { node, refusal } = yield* serve
       const said = (outcome: MembershipOutcome) => {
@@ -104,7 +104,7 @@ describe("RAFT", () => {
       expect(yield* said({ _tag: "UnknownOutcome" })).toMatch(/^UNKNOWN /)
     }))
 
-  it.scopedLive("SNAPSHOT returns the last index of the snapshot, or why there is none", () =>
+  it.live("SNAPSHOT returns the last index of the snapshot, or why there is none", () =>
     Effect.gen(function*() {
       const { ask, node, refusal } = yield* serve
       expect(yield* ask("RAFT", "SNAPSHOT")).toBe(5)

@@ -25,7 +25,7 @@ const serve = Effect.gen(function*() {
 })
 
 describe("RAFT", () => {
-  it.scopedLive("STATUS returns the state of the node, as a map in RESP3", () =>
+  it.live("STATUS returns the state of the node, as a map in RESP3", () =>
     Effect.gen(function*() {
       const { ask, converse } = yield* serve
       expect(yield* ask("RAFT", "status")).toEqual([
@@ -73,7 +73,7 @@ describe("RAFT", () => {
       )
     }))
 
-  it.scopedLive("TRANSFER transfers leadership, and returns the new leader", () =>
+  it.live("TRANSFER transfers leadership, and returns the new leader", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* serve
       expect(yield* ask("RAFT", "TRANSFER", "n2")).toBe("n2")
@@ -82,7 +82,7 @@ describe("RAFT", () => {
       expect(node.transfers).toEqual(["n2", undefined])
     }))
 
-  it.scopedLive("TRANSFER is executed in its order among the requests of a connection", () =>
+  it.live("TRANSFER is executed in its order among the requests of a connection", () =>
     Effect.gen(function*() {
       const { converse, node } = yield* serve
       const replies = yield* converse(
@@ -95,7 +95,7 @@ describe("RAFT", () => {
       expect(node.transfers).toEqual(["n2", "n3"])
     }))
 
-  it.scopedLive("TRANSFER reports why it has failed", () =>
+  it.live("TRANSFER reports why it has failed", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* serve
       const said = (...words: ReadonlyArray<string>) =>
@@ -120,7 +120,7 @@ describe("RAFT", () => {
         .toBe("ERR unknown subcommand 'FLY'. Try RAFT HELP.")
     }))
 
-  it.scopedLive("READS sets the consistency of the later reads of its connection", () =>
+  it.live("READS sets the consistency of the later reads of its connection", () =>
     Effect.gen(function*() {
       const { converse, node } = yield* serve
       const replies = yield* converse(
@@ -147,7 +147,7 @@ describe("RAFT", () => {
       expect(node.modes.at(-1)).toBe("linearizable")
     }))
 
-  it.scopedLive("READ executes a single read with another consistency", () =>
+  it.live("READ executes a single read with another consistency", () =>
     Effect.gen(function*() {
       const { converse, node } = yield* serve
       const replies = yield* converse(

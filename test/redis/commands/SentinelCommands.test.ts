@@ -17,7 +17,7 @@ const cluster = Effect.suspend(() => {
 })
 
 describe("SENTINEL", () => {
-  it.scopedLive("GET-MASTER-ADDR-BY-NAME returns the address of the leader for any name", () =>
+  it.live("GET-MASTER-ADDR-BY-NAME returns the address of the leader for any name", () =>
     Effect.gen(function*() {
       const { ask, node, where: { port } } = yield* cluster
       const address = ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
@@ -30,7 +30,7 @@ describe("SENTINEL", () => {
       expect(yield* address).toBeNull()
     }))
 
-  it.scopedLive("MASTER and MASTERS describe the leader in the fields of Redis Sentinel", () =>
+  it.live("MASTER and MASTERS describe the leader in the fields of Redis Sentinel", () =>
     Effect.gen(function*() {
       const { ask, node, where: { port } } = yield* cluster
       const fields = RedisClient.fieldsOf(yield* ask("SENTINEL", "MASTER", "mymaster"))
@@ -54,7 +54,7 @@ describe("SENTINEL", () => {
       expect(message).toMatch(/^CLUSTERDOWN /)
     }))
 
-  it.scopedLive("MASTERS logs a hint about --sentinel-name, but only once", () => {
+  it.live("MASTERS logs a hint about --sentinel-name, but only once", () => {
     const logged: Array<string> = []
     const logger = Logger.make(({ message }) => void logged.push(String(message)))
     return Effect.gen(function*() {
@@ -64,10 +64,10 @@ describe("SENTINEL", () => {
       const [only, ...more] = logged.filter((message) => message.includes("--sentinel-name"))
       expect(only).toContain("lists the master only as \"group\"")
       expect(more).toEqual([])
-    }).pipe(Effect.provide(Logger.replace(Logger.defaultLogger, logger)))
+    }).pipe(Effect.provide(Logger.layer([logger])))
   })
 
-  it.scopedLive.each(["REPLICAS", "SLAVES"])(
+  it.live.each(["REPLICAS", "SLAVES"])(
     "%s returns all nodes except the leader",
     (subcommand) =>
       Effect.gen(function*() {
@@ -89,7 +89,7 @@ describe("SENTINEL", () => {
       })
   )
 
-  it.scopedLive("SENTINELS returns the other nodes that serve clients", () =>
+  it.live("SENTINELS returns the other nodes that serve clients", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* cluster
       node.served.delete("n3")
@@ -104,7 +104,7 @@ describe("SENTINEL", () => {
       expect(yield* ask("SENTINEL", "MYID")).toBe(nameOf("n1"))
     }))
 
-  it.scopedLive("CKQUORUM checks whether a majority of the voters is connected", () =>
+  it.live("CKQUORUM checks whether a majority of the voters is connected", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* cluster
       const check = ask("SENTINEL", "CKQUORUM", "mymaster")
@@ -116,7 +116,7 @@ describe("SENTINEL", () => {
 })
 
 describe("a change of leader", () => {
-  it.scopedLive("is published as +switch-master, as Redis Sentinel does", () =>
+  it.live("is published as +switch-master, as Redis Sentinel does", () =>
     Effect.gen(function*() {
       const node = new FakeNode()
       node.served.set("n2", { host: "10.0.0.2", port: 6380 })
@@ -129,7 +129,7 @@ describe("a change of leader", () => {
       )
       // Go on to the next leader whenever the server has looked at the last one.
       for (const leader of ["n1", undefined, "n1", "n2", "n2"]) {
-        yield* Effect.async<void>((resume) => {
+        yield* Effect.callback<void>((resume) => {
           const get = () => (resume(Effect.void), leader)
           Object.defineProperty(node, "leader", { get })
         })
@@ -148,7 +148,7 @@ describe("a change of leader", () => {
 describe("INFO replication", () => {
   const replication = (lines: ReadonlyArray<string>) => ["# Replication", ...lines, ""].join("\r\n")
 
-  it.scopedLive("lists the connected nodes on the leader", () =>
+  it.live("lists the connected nodes on the leader", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* cluster
       node.disconnected.add("n3")
@@ -160,7 +160,7 @@ describe("INFO replication", () => {
       ]))
     }))
 
-  it.scopedLive("contains the address of the leader on any other node", () =>
+  it.live("contains the address of the leader on any other node", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* cluster
       const told = (host: string, port: number, link: string) =>

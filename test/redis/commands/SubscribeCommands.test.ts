@@ -51,7 +51,7 @@ const pair = Effect.gen(function*() {
 })
 
 describe("a subscriber", () => {
-  it.scopedLive("receives what is published to its channels and patterns", () =>
+  it.live("receives what is published to its channels and patterns", () =>
     Effect.gen(function*() {
       const { publisher, subscriber } = yield* pair
       expect(yield* say(subscriber, "SUBSCRIBE a b; PSUBSCRIBE a*; SSUBSCRIBE a")).toBe(
@@ -74,7 +74,7 @@ describe("a subscriber", () => {
       )
     }))
 
-  it.scopedLive("using RESP3 receives its own message before the reply to PUBLISH", () =>
+  it.live("using RESP3 receives its own message before the reply to PUBLISH", () =>
     Effect.gen(function*() {
       const { subscriber } = yield* pair
       yield* say(subscriber, "HELLO 3; SUBSCRIBE a")
@@ -84,7 +84,7 @@ describe("a subscriber", () => {
       )
     }))
 
-  it.scopedLive("using RESP2 may send few other commands until it unsubscribes", () =>
+  it.live("using RESP2 may send few other commands until it unsubscribes", () =>
     Effect.gen(function*() {
       const { node, subscriber } = yield* pair
       const replies = yield* say(
@@ -103,7 +103,7 @@ describe("a subscriber", () => {
       expect(node.store.keys.size).toBe(0)
     }))
 
-  it.scopedLive("using RESP2 receives the reply to PING in the format of a message", () =>
+  it.live("using RESP2 receives the reply to PING in the format of a message", () =>
     Effect.gen(function*() {
       const { subscriber } = yield* pair
       yield* say(subscriber, "SUBSCRIBE a")
@@ -113,7 +113,7 @@ describe("a subscriber", () => {
       )
     }))
 
-  it.scopedLive("receives messages even after CLIENT REPLY OFF", () =>
+  it.live("receives messages even after CLIENT REPLY OFF", () =>
     Effect.gen(function*() {
       const { publisher, subscriber } = yield* pair
       subscriber.send(request("CLIENT", "REPLY", "OFF") + request("SUBSCRIBE", "a"))
@@ -123,7 +123,7 @@ describe("a subscriber", () => {
       expect(yield* hear(subscriber, "x\r\n")).toBe(push2("message", "a", "x"))
     }))
 
-  it.scopedLive("is no longer counted after QUIT, RESET or CLIENT KILL", () =>
+  it.live("is no longer counted after QUIT, RESET or CLIENT KILL", () =>
     Effect.gen(function*() {
       const { connect, publisher, subscriber } = yield* pair
       const [closed, reset] = [yield* connect, yield* connect]
@@ -137,7 +137,7 @@ describe("a subscriber", () => {
       expect(yield* say(publisher, "PUBLISH a x; PUBSUB CHANNELS")).toBe(":0\r\n*0\r\n")
     }))
 
-  it.scopedLive("is shown in CLIENT LIST and in INFO", () =>
+  it.live("is shown in CLIENT LIST and in INFO", () =>
     Effect.gen(function*() {
       const { publisher, subscriber } = yield* pair
       yield* say(subscriber, "SUBSCRIBE a b; PSUBSCRIBE c*; SSUBSCRIBE d")
@@ -151,7 +151,7 @@ describe("a subscriber", () => {
 })
 
 describe("a subscription", () => {
-  it.scopedLive("begins when the node may serve reads, and misses earlier messages", () =>
+  it.live("begins when the node may serve reads, and misses earlier messages", () =>
     Effect.gen(function*() {
       const { node, publisher, subscriber } = yield* pair
       node.held = true
@@ -165,7 +165,7 @@ describe("a subscription", () => {
       expect(yield* hear(subscriber, ":1\r\n")).toBe(confirmed("subscribe", "a", 1))
     }))
 
-  it.scopedLive("also begins if there is no leader, so that the node may not serve reads", () =>
+  it.live("also begins if there is no leader, so that the node may not serve reads", () =>
     Effect.gen(function*() {
       const { node, subscriber } = yield* pair
       node.held = true
@@ -175,7 +175,7 @@ describe("a subscription", () => {
       expect(yield* hear(subscriber, ":1\r\n")).toBe(confirmed("subscribe", "a", 1))
     }))
 
-  it.scopedLive("requires authentication", () =>
+  it.live("requires authentication", () =>
     Effect.gen(function*() {
       const hash = yield* PasswordHash.make(new TextEncoder().encode("secret"))
       const { converse } = yield* serve({ users: yield* Users.make(new Map([["default", hash]])) })
@@ -186,7 +186,7 @@ describe("a subscription", () => {
 })
 
 describe("a transaction", () => {
-  it.scopedLive("returns the number of receivers of each PUBLISH among its replies", () =>
+  it.live("returns the number of receivers of each PUBLISH among its replies", () =>
     Effect.gen(function*() {
       const { publisher, subscriber } = yield* pair
       yield* say(subscriber, "SUBSCRIBE a")
@@ -200,7 +200,7 @@ describe("a transaction", () => {
       expect(yield* say(subscriber)).toBe(push2("message", "a", "x") + push2("message", "a", "w"))
     }))
 
-  it.scopedLive("publishes nothing if it is aborted", () =>
+  it.live("publishes nothing if it is aborted", () =>
     Effect.gen(function*() {
       const { publisher, subscriber } = yield* pair
       yield* say(subscriber, "SUBSCRIBE a")
@@ -211,7 +211,7 @@ describe("a transaction", () => {
       expect(yield* say(subscriber)).toBe("")
     }))
 
-  it.scopedLive("may contain SUBSCRIBE, which then restricts the later commands", () =>
+  it.live("may contain SUBSCRIBE, which then restricts the later commands", () =>
     Effect.gen(function*() {
       const { subscriber } = yield* pair
       const replies = yield* say(
@@ -226,7 +226,7 @@ describe("a transaction", () => {
 })
 
 describe("keyspace notifications", () => {
-  it.scopedLive("are published only for the events that are selected", () =>
+  it.live("are published only for the events that are selected", () =>
     Effect.gen(function*() {
       const { publisher, subscriber } = yield* pair
       yield* say(subscriber, "PSUBSCRIBE *")
@@ -238,7 +238,7 @@ describe("keyspace notifications", () => {
       )
     }))
 
-  it.scopedLive("can be selected when the server starts", () =>
+  it.live("can be selected when the server starts", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve({ notifyKeyspaceEvents: "EA" })
       const [subscriber, other] = [yield* connect, yield* connect]
@@ -250,7 +250,7 @@ describe("keyspace notifications", () => {
       expect(yield* say(subscriber)).toBe(push2("pmessage", "*", "__keyevent@0__:hset", "h"))
     }))
 
-  it.scopedLive("report reads of absent keys on the node that serves them", () =>
+  it.live("report reads of absent keys on the node that serves them", () =>
     Effect.gen(function*() {
       const { publisher, subscriber } = yield* pair
       yield* say(publisher, "CONFIG SET notify-keyspace-events Em")
@@ -259,7 +259,7 @@ describe("keyspace notifications", () => {
       expect(yield* say(subscriber)).toBe(push2("pmessage", "*", "__keyevent@0__:keymiss", "k"))
     }))
 
-  it.scopedLive("are not changed by a CONFIG SET that fails", () =>
+  it.live("are not changed by a CONFIG SET that fails", () =>
     Effect.gen(function*() {
       const { publisher } = yield* pair
       const replies = yield* say(
@@ -299,7 +299,7 @@ describe("a subscription that waits for the leader", () => {
       ["EVAL redis.call('publish','a','x') 0", push2("message", "a", "x")]
     ] as const
   ) {
-    it.scopedLive(`gets no old message, but that of a later ${lines}`, () =>
+    it.live(`gets no old message, but that of a later ${lines}`, () =>
       Effect.gen(function*() {
         const { node, publishOld, publisher, send, subscriber } = yield* held
         const read = yield* send(subscriber, "SUBSCRIBE a; PSUBSCRIBE b*; SSUBSCRIBE c; GET a")
@@ -317,7 +317,7 @@ describe("a subscription that waits for the leader", () => {
       }))
   }
 
-  it.scopedLive("is not started by an earlier write", () =>
+  it.live("is not started by an earlier write", () =>
     Effect.gen(function*() {
       const { connect, publishOld, publisher, send, subscriber } = yield* held
       yield* send(yield* connect, "SUBSCRIBE other")
@@ -329,7 +329,7 @@ describe("a subscription that waits for the leader", () => {
       expect(yield* say(subscriber)).toBe(confirmed("subscribe", "a", 1))
     }))
 
-  it.scopedLive("is not confirmed before an earlier request is answered", () =>
+  it.live("is not confirmed before an earlier request is answered", () =>
     Effect.gen(function*() {
       const { publisher, send, subscriber } = yield* held
       const read = yield* send(subscriber, "GET a; SUBSCRIBE a")

@@ -25,13 +25,13 @@ const repliesTo = (lines: string, isSynced?: (writes: number) => boolean) =>
 const onlyEmptyLog = (writes: number) => writes === 0
 
 describe("WAITAOF", () => {
-  it.scopedLive("waits for the sync of this node, but not for more members", () =>
+  it.live("waits for the sync of this node, but not for more members", () =>
     Effect.gen(function*() {
       let checks = 0
       expect(yield* repliesTo("WAITAOF 1 9 0", () => ++checks > 3)).toBe("*2 :1 :2")
     }))
 
-  it.scopedLive.each([
+  it.live.each([
     ["at its timeout", "SET a 1; WAITAOF 1 0 1", "+OK"],
     ["if it need not wait", "SET a 1; WAITAOF 0 0 0", "+OK"],
     ["in a transaction", "MULTI; SET a 1; WAITAOF 1 0 0; EXEC", "+OK +QUEUED +QUEUED *2 +OK"]
@@ -40,14 +40,14 @@ describe("WAITAOF", () => {
       expect(yield* repliesTo(lines!, onlyEmptyLog)).toBe(`${before} *2 :0 :2`)
     }))
 
-  it.scopedLive("counts nothing without a disk, and refuses to wait for one", () =>
+  it.live("counts nothing without a disk, and refuses to wait for one", () =>
     Effect.gen(function*() {
       expect(yield* repliesTo("WAITAOF 0 1 0; WAITAOF 1 0 0")).toMatch(
         /^\*2 :0 :0 -ERR WAITAOF cannot be used when numlocal is set .* data folder$/
       )
     }))
 
-  it.scopedLive.each([
+  it.live.each([
     ["x 0 0", "value is not an integer or out of range"],
     ["2 0 0", "value is out of range, value must between 0 and 1"],
     ["-1 0 0", "value is out of range, value must between 0 and 1"],
@@ -62,14 +62,14 @@ describe("WAITAOF", () => {
 })
 
 describe("the version of Redis", () => {
-  it.scopedLive("is 7.4 for clients", () =>
+  it.live("is 7.4 for clients", () =>
     Effect.gen(function*() {
       expect(yield* repliesTo("HELLO")).toContain("redis $7 version $5 7.4.0 ")
       expect(yield* repliesTo("INFO server")).toContain(" redis_version:7.4.0 ")
     }))
 
   // A script can store these texts, so they must be the same on the replicas of every release.
-  it.scopedLive.each([
+  it.live.each([
     ["redis.REDIS_VERSION .. '/' .. redis.REDIS_VERSION_NUM", "7.0.15/458767"],
     ["redis.pcall('waitaof', 0, 0, 0)", "-ERR Unknown Redis command called from script"],
     ["redis.pcall('info')", "-ERR This Redis command is not allowed from script"],

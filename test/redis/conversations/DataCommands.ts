@@ -3,7 +3,7 @@
  * description: the syntax says which arguments there are, and the tables below what to pass for
  * each. A new command is compared with Redis as soon as it is in the command table.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
 import type { Argument } from "../../../src/kv/commands/Syntax.js"
 import * as Syntax from "../../../src/kv/commands/Syntax.js"

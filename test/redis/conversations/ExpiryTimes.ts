@@ -2,7 +2,7 @@
  * Expiration times for random requests. All are long past, or a day or more in the future, so that
  * no reply depends on the time of its request.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { texts } from "./Grammar.js"
 
 const DAY_SECONDS = 86_400

@@ -1,5 +1,5 @@
 /** The keys and arguments of random requests for geo commands. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Phrase, Vocabulary } from "./Grammar.js"
 import { anyKey, float, maybe, options, phrase, some, texts } from "./Grammar.js"
 

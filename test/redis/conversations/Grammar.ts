@@ -3,7 +3,7 @@
  * and numbers and strings at the limits of what Redis accepts. Each command is described in its
  * valid form. `spoilt` makes some requests of any command invalid.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Group } from "../../../src/kv/commands/Description.js"
 import type { Words } from "./Conversation.js"
 

@@ -1,5 +1,5 @@
 /** The keys and arguments of random requests for HyperLogLogs. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Vocabulary } from "./Grammar.js"
 import { anyKey, phrase, some, texts, value } from "./Grammar.js"
 

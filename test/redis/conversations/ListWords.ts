@@ -1,5 +1,5 @@
 /** The keys and arguments of random requests for lists. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Vocabulary } from "./Grammar.js"
 import { integer, listKey, offset, phrase, some, texts, value } from "./Grammar.js"
 

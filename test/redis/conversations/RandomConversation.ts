@@ -2,7 +2,7 @@
  * Random conversations of two clients: requests of every family that the server supports, and
  * transactions that the other client may interrupt.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import { fits } from "../../../src/contract/Words.js"
 import type { Group } from "../../../src/kv/commands/Description.js"

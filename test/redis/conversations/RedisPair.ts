@@ -3,8 +3,7 @@
  * and a cluster of one node with its Redis server, as in production but without a disk. Both listen
  * only on this machine, and neither stores anything.
  */
-import type { Scope } from "effect"
-import { Effect, Layer } from "effect"
+import { Effect, Layer, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import type * as Net from "node:net"

@@ -1,5 +1,5 @@
 /** The arguments of RESTORE. Its payloads are in encodings that Redis 7.0 reads. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { Container, Type } from "../../../src/kv/rdb/Format.js"
 import type { Piece } from "../../kv/rdb/Handmade.js"
 import { listpack, long, payloadOf, textOf } from "../../kv/rdb/Handmade.js"

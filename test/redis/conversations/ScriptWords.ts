@@ -2,7 +2,7 @@
  * Random requests for scripts and functions: what `redis.*` does, and how values and replies are
  * converted. The language and its libraries have a comparison of their own.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import { sha1 } from "../../../src/base/bytes/Sha1.js"
 import { finish } from "../../../src/base/Steps.js"

@@ -1,5 +1,5 @@
 /** Requests about the server: its users, its settings, and what tools send. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Family } from "./Grammar.js"
 import { anyKey as key, maybe, options, phrase, some, texts, value } from "./Grammar.js"
 

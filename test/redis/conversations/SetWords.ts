@@ -1,5 +1,5 @@
 /** The keys and arguments of random requests for sets. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Vocabulary } from "./Grammar.js"
 import { field, MAX, maybe, MIN, phrase, setKey, some, texts } from "./Grammar.js"
 

@@ -2,7 +2,7 @@
  * Random requests for SORT. They leave out what Redis does not define: the order of an unsorted
  * set, and that of equal texts of BY, unless a whole list is sorted.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Phrase, Vocabulary } from "./Grammar.js"
 import { anyKey, float, integer, listKey, options, phrase, some, texts } from "./Grammar.js"
 

@@ -1,5 +1,5 @@
 /** The keys and arguments of random requests for sorted sets. */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Phrase, Vocabulary } from "./Grammar.js"
 import {
   float,

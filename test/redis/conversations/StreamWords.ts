@@ -2,7 +2,7 @@
  * The keys and arguments of random requests for streams. No id is "*", because it takes the time of
  * each server, and no idle time is short enough to pass during a conversation.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Phrase, Vocabulary } from "./Grammar.js"
 import {
   field,

@@ -18,7 +18,7 @@ const withoutTimes = (lines: ReadonlyArray<string>) =>
   lines.map((line) => line.replace(/usec=\d+,usec_per_call=\d+\.\d\d,/, ""))
 
 describe("INFO", () => {
-  it.scopedLive("counts requests by command and errors by code, and no name of a client", () =>
+  it.live("counts requests by command and errors by code, and no name of a client", () =>
     Effect.gen(function*() {
       const requests = "SET a x;get a;GET;INCR a;HGET a f;CLIENT ID;CLIENT nope;nope".split(";")
       expect(withoutTimes(yield* infoAfter(requests, "commandstats", "errorstats"))).toEqual([
@@ -32,21 +32,21 @@ describe("INFO", () => {
       ])
     }))
 
-  it.scopedLive("has percentiles for each command that has run", () =>
+  it.live("has percentiles for each command that has run", () =>
     Effect.gen(function*() {
       expect(yield* infoAfter(["SET a x", "GET"], "latencystats")).toEqual([
         expect.stringMatching(/^latency_percentiles_usec_set:p50=[\d.]+,p99=[\d.]+,p99\.9=[\d.]+$/)
       ])
     }))
 
-  it.scopedLive("forgets them at CONFIG RESETSTAT", () =>
+  it.live("forgets them at CONFIG RESETSTAT", () =>
     Effect.gen(function*() {
       const requests = ["SET a x", "GET", "CONFIG RESETSTAT"]
       expect(withoutTimes(yield* infoAfter(requests, "commandstats", "errorstats")))
         .toEqual(["cmdstat_config|resetstat:calls=1,rejected_calls=0,failed_calls=0"])
     }))
 
-  it.scopedLive("remembers the peak of the memory, however short it was", () =>
+  it.live("remembers the peak of the memory, however short it was", () =>
     Effect.gen(function*() {
       const lines = yield* infoAfter(["SETRANGE a 99999 x", "DEL a"], "memory")
       const fields = Object.fromEntries(lines.map((line) => line.split(":")))

@@ -1,6 +1,7 @@
 /** Blocking commands on the connections of one server, over a fake node. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import { Effect, Exit, Fiber, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as Closing from "../../../src/redis/server/Closing.js"
@@ -56,7 +57,7 @@ const firstWrite = (node: FakeNode) =>
 const call = (line: string): Uint8Array => Command.encodeCall(Command.words(...line.split(" ")))
 
 describe("a blocking pop", () => {
-  it.scoped.each([
+  it.effect.each([
     ["BLPOP x k 0", "RPUSH k a b", request("k", "a")],
     ["BRPOP k 0", "RPUSH k a b", request("k", "b")],
     ["BLMOVE k to LEFT RIGHT 0", "RPUSH k a b", "$1\r\na\r\n"],
@@ -76,7 +77,7 @@ describe("a blocking pop", () => {
       })
   )
 
-  it.scoped("serves the oldest waiters, with one pop for each item", () =>
+  it.effect("serves the oldest waiters, with one pop for each item", () =>
     Effect.gen(function*() {
       const { ask, block, blockedNow, writes } = yield* setUp
       const clients = yield* Effect.replicateEffect(block("BLPOP k 0"), 4)
@@ -86,7 +87,7 @@ describe("a blocking pop", () => {
       expect([yield* blockedNow, writes()]).toEqual([2, 3])
     }))
 
-  it.scoped("keeps its place if another command takes the item first", () =>
+  it.effect("keeps its place if another command takes the item first", () =>
     Effect.gen(function*() {
       const { ask, block, node } = yield* setUp
       const [first] = yield* Effect.replicateEffect(block("BLPOP k 0"), 2)
@@ -100,7 +101,7 @@ describe("a blocking pop", () => {
       yield* receives(first!, request("k", "b"))
     }))
 
-  it.scoped("holds back the requests behind it, but not the replies before it", () =>
+  it.effect("holds back the requests behind it, but not the replies before it", () =>
     Effect.gen(function*() {
       const { ask, block } = yield* setUp
       const client = yield* block("SET a 1", "BLPOP k 0", "INCR a", "QUIT")
@@ -108,7 +109,7 @@ describe("a blocking pop", () => {
       expect(yield* ended(client)).toBe(`+OK\r\n${request("k", "x")}:3\r\n+OK\r\n`)
     }))
 
-  it.scoped("does not wait in a transaction, with a bad argument, or for another type", () =>
+  it.effect("does not wait in a transaction, with a bad argument, or for another type", () =>
     Effect.gen(function*() {
       const { ask } = yield* setUp
       expect(yield* ask("MULTI", "BLPOP k 0", "EXEC")).toBe(`+OK\r\n+QUEUED\r\n*1\r\n${NIL}`)
@@ -116,7 +117,7 @@ describe("a blocking pop", () => {
       expect(yield* ask("SET k v", "BLPOP k 0")).toMatch(/^\+OK\r\n-WRONGTYPE /)
     }))
 
-  it.scoped.each(
+  it.effect.each(
     [
       ["BLPOP k 0", ["DEL k", "RPUSH k a"], request("k", "a")],
       ["BLPOP k l 0", ["RPUSH l a"], request("l", "a")],
@@ -138,14 +139,14 @@ describe("a blocking pop", () => {
       })
   )
 
-  it.scoped("is refused for too many keys", () =>
+  it.effect("is refused for too many keys", () =>
     Effect.gen(function*() {
       const { ask } = yield* setUp
       const keys = "k ".repeat(Waiters.KEYS_LIMIT + 1)
       expect(yield* ask(`BLPOP ${keys}0`)).toMatch(/^-ERR .* at most 10000 keys/)
     }))
 
-  it.scoped("is refused at once by a full store only if it needs memory", () =>
+  it.effect("is refused at once by a full store only if it needs memory", () =>
     Effect.gen(function*() {
       const { ask, node } = yield* setUp
       yield* ask("RPUSH k a b")
@@ -159,7 +160,7 @@ describe("XREAD BLOCK", () => {
   const entry = (id: string) =>
     `*1\r\n*2\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n${id}\r\n${request("f", "v")}`
 
-  it.scoped("gives a new entry to all readers, more than one step serves, and writes nothing", () =>
+  it.effect("gives a new entry to all readers, more than one step serves, and writes nothing", () =>
     Effect.gen(function*() {
       const { ask, block, writes } = yield* setUp
       yield* ask("XADD s 1-1 f v")
@@ -175,7 +176,7 @@ describe("XREAD BLOCK", () => {
       expect(writes()).toBe(3)
     }))
 
-  it.scoped("in a group gives each entry to one consumer, and ends with the group", () =>
+  it.effect("in a group gives each entry to one consumer, and ends with the group", () =>
     Effect.gen(function*() {
       const { ask, block } = yield* setUp
       yield* ask("XGROUP CREATE s g $ MKSTREAM")
@@ -187,7 +188,7 @@ describe("XREAD BLOCK", () => {
       expect(yield* ended(bob)).toMatch(/^-NOGROUP the consumer group this client was blocked/)
     }))
 
-  it.scoped.each(["DEL s", "SET s text"])(
+  it.effect.each(["DEL s", "SET s text"])(
     "in a group ends at %s",
     (line) =>
       Effect.gen(function*() {
@@ -199,7 +200,7 @@ describe("XREAD BLOCK", () => {
       })
   )
 
-  it.scoped("is refused in RAFT READ", () =>
+  it.effect("is refused in RAFT READ", () =>
     Effect.gen(function*() {
       const { ask } = yield* setUp
       expect(yield* ask("RAFT READ stale XREAD BLOCK 0 STREAMS s $")).toMatch(/^-ERR .* waits/)
@@ -207,7 +208,7 @@ describe("XREAD BLOCK", () => {
 })
 
 describe("a waiting client", () => {
-  it.scoped("gets nil at its timeout, and the wait counts neither as slow nor as latency", () =>
+  it.effect("gets nil at its timeout, and the wait counts neither as slow nor as latency", () =>
     Effect.gen(function*() {
       const { ask, connect } = yield* setUp
       yield* ask("CONFIG SET slowlog-log-slower-than 300000")
@@ -219,7 +220,7 @@ describe("a waiting client", () => {
       expect(Number(/cmdstat_blmove:calls=1,usec=(\d+)/.exec(stats)![1])).toBeLessThan(300_000)
     }))
 
-  it.scoped.each(["end", "destroy", "resetAndDestroy"] as const)(
+  it.effect.each(["end", "destroy", "resetAndDestroy"] as const)(
     "that leaves by %s takes nothing, and its later requests are not executed",
     (how) =>
       Effect.gen(function*() {
@@ -233,13 +234,13 @@ describe("a waiting client", () => {
       })
   )
 
-  it.scoped("that has closed only its sending side gets what is there already", () =>
+  it.effect("that has closed only its sending side gets what is there already", () =>
     Effect.gen(function*() {
       const { ask } = yield* setUp
       expect(yield* ask("RPUSH k a", "BLPOP k 0", "BLPOP k 0")).toBe(`:1\r\n${request("k", "a")}`)
     }))
 
-  it.scoped.each([
+  it.effect.each([
     ["UNBLOCK ID", `${NIL}+OK\r\n`],
     ["UNBLOCK ID ERROR", "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n+OK\r\n"],
     ["KILL id ID", ""]
@@ -253,7 +254,7 @@ describe("a waiting client", () => {
       expect(yield* ask("CLIENT LIST")).not.toContain("flags=b")
     }))
 
-  it.scoped("is told if the outcome of its pop is unknown", () =>
+  it.effect("is told if the outcome of its pop is unknown", () =>
     Effect.gen(function*() {
       const { block, node } = yield* setUp
       const client = yield* block("BLPOP k 0")
@@ -264,7 +265,7 @@ describe("a waiting client", () => {
       yield* receives(client, "-UNKNOWN write outcome unknown\r\n")
     }))
 
-  it.scoped("loses its connection without a reply at a node without a leader", () =>
+  it.effect("loses its connection without a reply at a node without a leader", () =>
     Effect.gen(function*() {
       const { block, node } = yield* setUp
       const client = yield* block("BLPOP k 0", "PING")
@@ -275,14 +276,14 @@ describe("a waiting client", () => {
       expect(yield* ended(client)).toBe("")
     }))
 
-  it.scoped("loses its connection without a reply at a node that stops", () =>
+  it.effect("loses its connection without a reply at a node that stops", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
-      const { untilBlocked, where } = yield* Scope.extend(setUp, scope)
+      const { untilBlocked, where } = yield* Scope.provide(setUp, scope)
       const client = yield* RawClient.scoped(where)
       client.send(requests("BLPOP k 0"))
       yield* untilBlocked(1)
-      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
+      const closing = yield* Effect.forkChild(Scope.close(scope, Exit.void))
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
       expect(yield* ended(client)).toBe("")
       yield* Fiber.join(closing)
@@ -292,20 +293,20 @@ describe("a waiting client", () => {
 describe("a node that stops", () => {
   const stopping = Effect.gen(function*() {
     const scope = yield* Scope.make()
-    const served = yield* Scope.extend(setUp, scope)
+    const served = yield* Scope.provide(setUp, scope)
     const [worker, other] = [
       yield* RawClient.scoped(served.where),
       yield* RawClient.scoped(served.where)
     ]
     worker.send(requests("BLPOP k 0"))
     yield* served.untilBlocked(1)
-    const stop = Effect.tap(Effect.fork(Scope.close(scope, Exit.void)), TestClock.adjust(1))
+    const stop = Effect.tap(Effect.forkChild(Scope.close(scope, Exit.void)), TestClock.adjust(1))
     return { ...served, other, stop, worker }
   })
 
   const ITEM = "*2\r\n$1\r\nk\r\n$1\r\na\r\n"
 
-  it.scoped.each(["is in flight", "has just ended"])(
+  it.effect.each(["is in flight", "has just ended"])(
     "lets a worker record its item if the pop %s, and pops no further item",
     (moment) =>
       Effect.gen(function*() {
@@ -330,7 +331,7 @@ describe("a node that stops", () => {
       })
   )
 
-  it.scoped("does not wait for a worker whose last pop is older", () =>
+  it.effect("does not wait for a worker whose last pop is older", () =>
     Effect.gen(function*() {
       const { node, stop, worker } = yield* stopping
       node.apply(call("rpush k a"))

@@ -10,7 +10,7 @@ import redisDriver from "unstorage/drivers/redis"
 import { serve } from "../FakeServer.js"
 
 describe("keyv", () => {
-  it.scopedLive("keeps values of several namespaces, some with a TTL", () =>
+  it.live("keeps values of several namespaces, some with a TTL", () =>
     Effect.gen(function*() {
       const { node, where: { host, port } } = yield* serve()
       yield* Effect.promise(async () => {
@@ -39,7 +39,7 @@ describe("keyv", () => {
 })
 
 describe("unstorage", () => {
-  it.scopedLive("keeps items below a base, some with a TTL", () =>
+  it.live("keeps items below a base, some with a TTL", () =>
     Effect.gen(function*() {
       const { node, where } = yield* serve()
       yield* Effect.promise(async () => {

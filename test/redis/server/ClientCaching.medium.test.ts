@@ -3,7 +3,8 @@
  * several clients, and the times at which the node executes them, at random.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FastCheck as fc } from "effect"
+import { Effect } from "effect"
+import * as fc from "fast-check"
 import { CachingClient } from "../CachingClient.js"
 import { serve } from "../FakeServer.js"
 
@@ -55,7 +56,7 @@ const life = fc.record({
 })
 
 describe("a client with a cache", () => {
-  it.scopedLive("keeps no outdated value once it has received every message", () =>
+  it.live("keeps no outdated value once it has received every message", () =>
     Effect.gen(function*() {
       const { node, where } = yield* serve()
       const live = async (modes: ReadonlyArray<Words>, steps: ReadonlyArray<Step>) => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Runtime, Scope } from "effect"
+import { Effect, Exit, Scope } from "effect"
 import type { Asked, Told } from "../../../src/connect/Protocol.js"
 import * as Protocol from "../../../src/connect/Protocol.js"
 import * as Command from "../../../src/contract/Command.js"
@@ -23,9 +23,9 @@ interface Parts {
 const withLink = (rules: string, test: (parts: Parts) => Promise<void>) => () =>
   Effect.gen(function*() {
     const scope = yield* Effect.acquireRelease(Scope.make(), (it) => Scope.close(it, Exit.void))
-    const { admin, load, where } = yield* Scope.extend(serve({ ann: rules }), scope)
+    const { admin, load, where } = yield* Scope.provide(serve({ ann: rules }), scope)
     const link = yield* linkTo({ at: `127.0.0.1:${where.port}`, user: "ann", password: PASSWORD })
-    const run = Runtime.runPromise(yield* Effect.runtime())
+    const run = Effect.runPromiseWith(yield* Effect.context())
     yield* Effect.promise(async () =>
       test({
         link: await link.register(),
@@ -73,7 +73,7 @@ const transaction = (watched: string, ...lines: ReadonlyArray<string>): Command.
 })
 
 describe("RAFT LINK", () => {
-  it.scopedLive(
+  it.live(
     "logs writes in order, while a feed waits",
     withLink("", async ({ link }) => {
       const feed = link.send({ ...FOLLOW, prefix: keyOf("quiet") })
@@ -92,7 +92,7 @@ describe("RAFT LINK", () => {
     })
   )
 
-  it.scopedLive(
+  it.live(
     "names the addresses of the members",
     withLink("", async ({ link }) => {
       expect(await link.ask({ _tag: "Hello" }))
@@ -100,7 +100,7 @@ describe("RAFT LINK", () => {
     })
   )
 
-  it.scopedLive(
+  it.live(
     "carries the longest value, and refuses a longer reply",
     withLink("", async ({ link }) => {
       const value = new Uint8Array(Command.VALUE_LIMIT_BYTES)
@@ -112,7 +112,7 @@ describe("RAFT LINK", () => {
     })
   )
 
-  it.scopedLive(
+  it.live(
     "rejects what no client may send, and goes on",
     withLink("", async (parts) => {
       const { admin, link } = parts
@@ -133,7 +133,7 @@ describe("RAFT LINK", () => {
     })
   )
 
-  it.scopedLive(
+  it.live(
     "tells the client when the node stops",
     withLink("", async ({ link, stop }) => {
       const stopped = stop()
@@ -146,7 +146,7 @@ describe("RAFT LINK", () => {
 })
 
 describe("the permissions of a link's user", () => {
-  it.scopedLive(
+  it.live(
     "hold for reads",
     withLink(SHOP, async ({ admin, link }) => {
       await admin("MSET shop:a 1 log:a 2 other 3")
@@ -166,7 +166,7 @@ describe("the permissions of a link's user", () => {
     })
   )
 
-  it.scopedLive(
+  it.live(
     "hold for writes, without leaving a gap",
     withLink(SHOP, async ({ admin, link }) => {
       const forbidden: ReadonlyArray<Command.Command> = [
@@ -194,7 +194,7 @@ describe("the permissions of a link's user", () => {
     })
   )
 
-  it.scopedLive(
+  it.live(
     "let it take a lease and learn of that",
     withLink(SHOP, async ({ link }) => {
       const watch = link.send({ _tag: "WatchLeases", process: link.client, seen: link.client })
@@ -208,7 +208,7 @@ describe("the permissions of a link's user", () => {
     })
   )
 
-  it.scopedLive(
+  it.live(
     "change with ACL LOAD",
     withLink(SHOP, async ({ admin, link, load }) => {
       const [feed, news] = [link.send(FOLLOW), link.send(subscribe("news"))]

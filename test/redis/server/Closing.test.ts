@@ -1,6 +1,7 @@
 /** What a server that closes still does for pipelines and workers. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import { Effect, Exit, Fiber, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import * as Command from "../../../src/contract/Command.js"
 import * as Closing from "../../../src/redis/server/Closing.js"
 import { QUIET_POLLS } from "../../../src/redis/server/PipelineEnd.js"
@@ -16,12 +17,12 @@ const QUIET_MILLIS = (QUIET_POLLS + 1) * Closing.POLL_MILLIS
 const start = Effect.gen(function*() {
   const scope = yield* Scope.make()
   const node = new FakeNode()
-  const server = yield* Scope.extend(serveOnTestClock(node), scope)
+  const server = yield* Scope.provide(serveOnTestClock(node), scope)
   const connect = RawClient.scoped({ host: HOST, port: server.port() })
   const [client, other] = [yield* connect, yield* connect]
   const stop = Effect.acquireRelease(
-    Effect.tap(Effect.fork(Scope.close(scope, Exit.void)), TestClock.adjust(1)),
-    (closing) => Effect.zipRight(TestClock.adjust(2 * Closing.CLOSING_MILLIS), Fiber.join(closing))
+    Effect.tap(Effect.forkChild(Scope.close(scope, Exit.void)), TestClock.adjust(1)),
+    (closing) => Effect.andThen(TestClock.adjust(2 * Closing.CLOSING_MILLIS), Fiber.join(closing))
   )
   const called = (count: number) => Effect.promise(() => node.called(count))
   const release = () => {
@@ -35,7 +36,7 @@ const receives = (client: RawClient, end: string) =>
   Effect.promise(() => client.until((text) => text.endsWith(end)))
 
 describe("a server that closes", () => {
-  it.scoped("finishes a pipeline that it has begun, and starts no further one", () =>
+  it.effect("finishes a pipeline that it has begun, and starts no further one", () =>
     Effect.gen(function*() {
       const { called, client, node, release, stop } = yield* start
       const size = 3 * UNANSWERED_LIMIT
@@ -55,7 +56,7 @@ describe("a server that closes", () => {
       expect([node.hasLeft, node.senders.length]).toEqual([true, size])
     }))
 
-  it.scoped("waits for the rest of a pipeline whose first part is answered", () =>
+  it.effect("waits for the rest of a pipeline whose first part is answered", () =>
     Effect.gen(function*() {
       const { client, node, stop } = yield* start
       client.send(INCR + INCR.slice(0, 5))
@@ -66,7 +67,7 @@ describe("a server that closes", () => {
       expect(yield* receives(client, ":2\r\n")).toBe(":1\r\n:2\r\n")
     }))
 
-  it.scoped("waits for a pause after a large piece, and holds the replies back until then", () =>
+  it.effect("waits for a pause after a large piece, and holds the replies back until then", () =>
     Effect.gen(function*() {
       const { called, client, node, other, stop } = yield* start
       client.send(INCR.repeat(300))
@@ -83,7 +84,7 @@ describe("a server that closes", () => {
       expect(yield* receives(client, ":600\r\n")).toMatch(/:600\r\n$/)
     }))
 
-  it.scoped("does not wait long for the rest of a request", () =>
+  it.effect("does not wait long for the rest of a request", () =>
     Effect.gen(function*() {
       const { client, node, stop } = yield* start
       client.send(INCR + INCR.slice(0, 5))
@@ -93,7 +94,7 @@ describe("a server that closes", () => {
       expect(node.hasLeft).toBe(true)
     }))
 
-  it.scoped("does not wait for a client that always has a request in flight", () =>
+  it.effect("does not wait for a client that always has a request in flight", () =>
     Effect.gen(function*() {
       const { called, client, node, stop } = yield* start
       node.held = true
@@ -108,7 +109,7 @@ describe("a server that closes", () => {
       expect(node.hasLeft).toBe(true)
     }))
 
-  it.scoped("ends in time although a pipeline never does", () =>
+  it.effect("ends in time although a pipeline never does", () =>
     Effect.gen(function*() {
       const { called, client, node, stop } = yield* start
       node.held = true
@@ -116,11 +117,11 @@ describe("a server that closes", () => {
       yield* called(1)
       const closing = yield* stop
       yield* TestClock.adjust(Closing.CLOSING_MILLIS - 1)
-      expect(closing.unsafePoll()).not.toBeNull()
+      expect(closing.pollUnsafe()).not.toBeNull()
       expect(yield* Effect.promise(() => client.ended())).toMatch(/^-UNKNOWN/)
     }))
 
-  it.scoped("gives a worker its time from the reply to its pop", () =>
+  it.effect("gives a worker its time from the reply to its pop", () =>
     Effect.gen(function*() {
       const { called, client, node, release, stop } = yield* start
       node.apply(Command.encodeCall(Command.words("RPUSH", "tasks", "task")))

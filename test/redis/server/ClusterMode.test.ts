@@ -28,7 +28,7 @@ describe.skipIf(!RedisPair.isInstalled)(
 
     beforeAll(async () => {
       pair = await Effect.runPromise(
-        Scope.extend(RedisPair.makeWith({ clusterMode: false }), scope)
+        Scope.provide(RedisPair.makeWith({ clusterMode: false }), scope)
       )
     })
 

@@ -4,7 +4,7 @@
  * adapter counts its servers in this way.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Logger, LogLevel, Scope } from "effect"
+import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 import { Redis } from "ioredis"
 import { setTimeout } from "node:timers/promises"
 import { createClient } from "redis"
@@ -59,7 +59,7 @@ const until = (read: () => Promise<unknown>, expected: unknown) =>
   })
 
 describe("subscribers at all nodes", () => {
-  it.scopedLive("are counted by every node until their own node stops", () =>
+  it.live("are counted by every node until their own node stops", () =>
     Effect.gen(function*() {
       const [n1, n2, n3] = yield* start
       const one = yield* client(n1!)
@@ -108,5 +108,5 @@ describe("subscribers at all nodes", () => {
       yield* n1!.stop
       yield* until(() => asker.pubsub("NUMSUB", "news"), ["news", 1])
       assert.strictEqual(yield* Effect.promise(() => asker.publish("news", "x")), 2)
-    }).pipe(Logger.withMinimumLogLevel(LogLevel.None)))
+    }).pipe(Effect.provideService(References.MinimumLogLevel, "None")))
 })

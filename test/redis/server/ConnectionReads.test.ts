@@ -21,14 +21,14 @@ const direct = Effect.gen(function*() {
 const exceptB = (keys: ReadonlyArray<string> | undefined) => keys?.includes("b") === false
 
 describe("a read that the node grants at once", () => {
-  it.scopedLive("needs no request to the node, and a pipeline asks once", () =>
+  it.live("needs no request to the node, and a pipeline asks once", () =>
     Effect.gen(function*() {
       const { node, say } = yield* direct
       assert.strictEqual(yield* say("GET a", "MGET a b", "DBSIZE"), "$1 1 *2 $1 1 $1 2 :2")
       assert.deepStrictEqual([node.grantedNow, node.modes], [["lease"], []])
     }))
 
-  it.scopedLive("does not serve a request that arrives later, or one in another mode", () =>
+  it.live("does not serve a request that arrives later, or one in another mode", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* direct
       const client = yield* connect
@@ -40,7 +40,7 @@ describe("a read that the node grants at once", () => {
       assert.deepStrictEqual(node.modes, ["linearizable", "lease"])
     }))
 
-  it.scopedLive("for its own keys does not serve a read of other keys", () =>
+  it.live("for its own keys does not serve a read of other keys", () =>
     Effect.gen(function*() {
       const { node, say } = yield* direct
       node.allowsNow = exceptB
@@ -55,7 +55,7 @@ describe("a read that the node grants at once", () => {
       ["a long EXISTS", `EXISTS${" a".repeat(WORDS_AT_ONCE)}`]
     ] as const
   ) {
-    it.scopedLive(`must hold for all keys to serve ${name}`, () =>
+    it.live(`must hold for all keys to serve ${name}`, () =>
       Effect.gen(function*() {
         const { node, say } = yield* direct
         node.allowsNow = exceptB
@@ -64,7 +64,7 @@ describe("a read that the node grants at once", () => {
       }))
   }
 
-  it.scopedLive("shows the earlier writes of its connection, and none of the later ones", () =>
+  it.live("shows the earlier writes of its connection, and none of the later ones", () =>
     Effect.gen(function*() {
       const { say } = yield* direct
       assert.strictEqual(
@@ -73,13 +73,13 @@ describe("a read that the node grants at once", () => {
       )
     }))
 
-  it.scopedLive("is answered after an earlier read that has to wait", () =>
+  it.live("is answered after an earlier read that has to wait", () =>
     Effect.gen(function*() {
       const { say } = yield* direct
       assert.strictEqual(yield* say("RAFT READ linearizable GET b", "GET a"), "$1 2 $1 1")
     }))
 
-  it.scopedLive("waits for the leader's time at an overdue key, which a stale read hides", () =>
+  it.live("waits for the leader's time at an overdue key, which a stale read hides", () =>
     Effect.gen(function*() {
       const { node, say } = yield* direct
       yield* say("PEXPIRE a 100")
@@ -90,7 +90,7 @@ describe("a read that the node grants at once", () => {
       assert.deepStrictEqual(node.modes, ["timed"])
     }))
 
-  it.scopedLive("is tracked for client-side caching", () =>
+  it.live("is tracked for client-side caching", () =>
     Effect.gen(function*() {
       const { connect, node, say } = yield* direct
       const client = yield* connect

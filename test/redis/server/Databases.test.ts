@@ -8,7 +8,7 @@ const lines = (...all: ReadonlyArray<string>): string =>
   all.map((line) => request(...line.split(" "))).join("")
 
 describe("a connection that has selected a database", () => {
-  it.scopedLive("waits for a key of that database alone", () =>
+  it.live("waits for a key of that database alone", () =>
     Effect.gen(function*() {
       const { ask, connect, converse } = yield* serve()
       const [zero, one] = [yield* connect, yield* connect]
@@ -22,14 +22,14 @@ describe("a connection that has selected a database", () => {
       yield* Effect.promise(() => zero.until((text) => text.includes("second")))
     }))
 
-  it.scopedLive("notices an absent watched key that SWAPDB has brought for a while", () =>
+  it.live("notices an absent watched key that SWAPDB has brought for a while", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       const swaps = lines("SET k v", "SELECT 1", "WATCH k", "SWAPDB 0 1", "SWAPDB 0 1")
       expect(yield* converse(swaps, lines("MULTI", "PING", "EXEC"))).toMatch(/\*-1\r\n$/)
     }))
 
-  it.scopedLive("is not told of a cluster, which would have only database 0", () =>
+  it.live("is not told of a cluster, which would have only database 0", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       const asked = lines("INFO cluster", "CONFIG GET cluster-enabled")
@@ -37,7 +37,7 @@ describe("a connection that has selected a database", () => {
       expect(replies.match(/(?<=cluster_enabled:)\d|^(yes|no)/gm)).toEqual(["0", "no", "1", "yes"])
     }))
 
-  it.scopedLive("shows in CLIENT INFO and INFO, until RESET", () =>
+  it.live("shows in CLIENT INFO and INFO, until RESET", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       const asked = lines("SELECT 7", "SETEX k 100 v", "CLIENT INFO", "INFO keyspace")

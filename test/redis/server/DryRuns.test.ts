@@ -1,6 +1,7 @@
 /** A request that changes nothing needs no entry, and its client notices no other difference. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import { Effect, Exit, Fiber, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import { vi } from "vitest"
 import * as Command from "../../../src/contract/Command.js"
 import type { Key } from "../../../src/contract/Key.js"
@@ -58,7 +59,7 @@ const start = Effect.gen(function*() {
 })
 
 describe("a request that changes nothing", () => {
-  it.scopedLive.each(
+  it.live.each(
     [
       [`EVAL ${READS} 1 lock`, "$6 theirs"],
       [`EVAL_RO ${READS} 1 lock`, "$6 theirs"],
@@ -82,7 +83,7 @@ describe("a request that changes nothing", () => {
       expect(entries()).toBe(0)
     }))
 
-  it.scopedLive.each(
+  it.live.each(
     [
       ["a transaction", ["MULTI;LPOP none;EXEC"]],
       ["tracking", ["HELLO 3", "CLIENT TRACKING ON", `EVAL ${READS} 1 lock`]],
@@ -96,7 +97,7 @@ describe("a request that changes nothing", () => {
       expect(entries()).toBe(1)
     }))
 
-  it.scopedLive("costs no entry for a group with many consumers", () =>
+  it.live("costs no entry for a group with many consumers", () =>
     Effect.gen(function*() {
       const { entries, say, write } = yield* start
       for (let at = 0; at < 30; at++) write("XGROUP", "CREATECONSUMER", "events", "group", `${at}`)
@@ -104,7 +105,7 @@ describe("a request that changes nothing", () => {
         .toEqual([expect.stringMatching(/^\*31 /), 0])
     }))
 
-  it.scopedLive("is confirmed as a linearizable read in every read mode", () =>
+  it.live("is confirmed as a linearizable read in every read mode", () =>
     Effect.gen(function*() {
       const { node, say } = yield* start
       node.allowsNow = () => true
@@ -112,7 +113,7 @@ describe("a request that changes nothing", () => {
       expect([node.modes, node.grantedNow]).toEqual([Array(3).fill("linearizable"), []])
     }))
 
-  it.scopedLive("still goes by the time, although nothing was written meanwhile", () =>
+  it.live("still goes by the time, although nothing was written meanwhile", () =>
     Effect.gen(function*() {
       const { entries, node, say } = yield* start
       node.clocks.own = 10_000
@@ -122,7 +123,7 @@ describe("a request that changes nothing", () => {
       expect(entries()).toBe(2)
     }))
 
-  it.scopedLive("is counted, monitored and found in the slow log, once", () =>
+  it.live("is counted, monitored and found in the slow log, once", () =>
     Effect.gen(function*() {
       const { connect, entries, node: { store: { lookups } }, say } = yield* start
       const monitor = yield* connect
@@ -139,7 +140,7 @@ describe("a request that changes nothing", () => {
       expect(shown.match(/"GETEX" "\w+"/g)).toEqual([`"GETEX" "lock"`, `"GETEX" "none"`])
     }))
 
-  it.scopedLive("invalidates no key of a client that tracks, and is tracked itself", () =>
+  it.live("invalidates no key of a client that tracks, and is tracked itself", () =>
     Effect.gen(function*() {
       const { connect, say } = yield* start
       yield* say("HELLO 3", "CLIENT TRACKING ON", `EVAL ${READS} 1 lock`)
@@ -154,7 +155,7 @@ describe("a request that changes nothing", () => {
       expect(yield* say("PING")).toMatch(/invalidate .* lock/)
     }))
 
-  it.scopedLive("still ends the claim of getOrSet on a missing key", () =>
+  it.live("still ends the claim of getOrSet on a missing key", () =>
     Effect.gen(function*() {
       const { entries, node, say } = yield* start
       const claim = { process: 1, node: "n1", number: 1, ttlMillis: 1_000, permits: 1 }
@@ -166,7 +167,7 @@ describe("a request that changes nothing", () => {
       expect([yield* say("DEL none"), node.store.leases.counts.claims]).toEqual([":0", 0])
     }))
 
-  it.scopedLive("keeps its place among the reads of its pipeline", () =>
+  it.live("keeps its place among the reads of its pipeline", () =>
     Effect.gen(function*() {
       const { client, node, write } = yield* start
       node.held = true
@@ -180,7 +181,7 @@ describe("a request that changes nothing", () => {
 })
 
 describe("a held write enters the log", () => {
-  it.scopedLive("when its connection ends, and no later write passes it", () =>
+  it.live("when its connection ends, and no later write passes it", () =>
     Effect.gen(function*() {
       const { client, connect, node, say, write } = yield* start
       // On a busy node whose clock then stands still, only the close makes the write doubtful.
@@ -210,14 +211,14 @@ describe("a held write enters the log", () => {
   it.effect("before the node stops", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
-      const { node, where } = yield* Scope.extend(serve(), scope)
+      const { node, where } = yield* Scope.provide(serve(), scope)
       node.apply(Command.encodeCall(Command.words("SET", "lock", "theirs")))
       node.held = true
       const client = yield* Effect.promise(() => RawClient.connect(where))
       client.send(lines("SET lock mine NX"))
       yield* Effect.promise(() => node.called(1))
-      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
-      while (!node.hasLeft) yield* Effect.yieldNow()
+      const closing = yield* Effect.forkChild(Scope.close(scope, Exit.void))
+      while (!node.hasLeft) yield* Effect.yieldNow
       const [confirmation, entry] = node.calls
       node.apply(Command.encodeCall(Command.words("DEL", "lock")))
       confirmation!.answer()
@@ -229,7 +230,7 @@ describe("a held write enters the log", () => {
 })
 
 describe("the records of many blocked consumers", () => {
-  it.scopedLive("enter the log a few at a time, but at the latest when their wait ends", () =>
+  it.live("enter the log a few at a time, but at the latest when their wait ends", () =>
     Effect.gen(function*() {
       const { connect, entries, node, say } = yield* start
       node.holdsWrites = true
@@ -264,14 +265,14 @@ describe.each([
       return { ...started, group }
     })
 
-  it.scopedLive("is listed as seen, by one entry for many polls", () =>
+  it.live("is listed as seen, by one entry for many polls", () =>
     Effect.gen(function*() {
       const { entries, group, say } = yield* polling(-3_600_000)
       for (let polls = 0; polls < 20; polls++) expect(yield* say(poll)).toBe("*-1")
       expect([entries(), yield* group()]).toEqual([1, expect.stringMatching(/live .* idle :0$/)])
     }))
 
-  it.scopedLive("is seen again after five seconds, also in a full store", () =>
+  it.live("is seen again after five seconds, also in a full store", () =>
     Effect.gen(function*() {
       const { group, node, say } = yield* polling(5_001)
       yield* say(poll)
@@ -283,14 +284,14 @@ describe.each([
       ])
     }))
 
-  it.scopedLive("is seen although other requests share its pipeline", () =>
+  it.live("is seen although other requests share its pipeline", () =>
     Effect.gen(function*() {
       const { group, say } = yield* polling(0)
       yield* say(["SET a 1", poll, poll.replace("live", "other"), "SET b 1"].join(";"))
       expect(yield* group()).toMatch(/live .* other/)
     }))
 
-  it.scopedLive("gets its reply although that entry is refused", () =>
+  it.live("gets its reply although that entry is refused", () =>
     Effect.gen(function*() {
       const { client, entries, node, where } = yield* polling(0)
       node.holdsWrites = true
@@ -308,7 +309,7 @@ describe.each([
       expect(yield* replies()).toBe("*-1\r\n".repeat(2))
     }))
 
-  it.scopedLive("stays deleted if the next request of its pipeline deletes it", () =>
+  it.live("stays deleted if the next request of its pipeline deletes it", () =>
     Effect.gen(function*() {
       const { client, group } = yield* polling(0)
       client.send(lines(poll, "XGROUP DELCONSUMER events group live"))
@@ -316,7 +317,7 @@ describe.each([
       expect(yield* group()).not.toContain("live")
     }))
 
-  it.scopedLive.each(
+  it.live.each(
     [
       ["XINFO CONSUMERS events group", /live/],
       // A blocking poll does not wait for its record, so neither does a read behind it.
@@ -327,7 +328,7 @@ describe.each([
     Effect.gen(function*() {
       const { node, say } = yield* polling(0)
       node.holdsWrites = true
-      const replies = yield* Effect.fork(say(`${poll};${next}`))
+      const replies = yield* Effect.forkChild(say(`${poll};${next}`))
       // The confirmations of all reads come before the entries are applied.
       yield* Effect.promise(() => node.called(2))
       for (let turns = 0; turns < 3; turns++) yield* nextTurn
@@ -336,7 +337,7 @@ describe.each([
       expect(yield* replies).toMatch(shown)
     }))
 
-  it.scopedLive.each(
+  it.live.each(
     [
       ["XINFO CONSUMERS events group", /^\*1 /],
       ["XINFO GROUPS events", /consumers :1/]
@@ -350,14 +351,14 @@ describe.each([
       })
   )
 
-  it.scopedLive("needs no entries for the polls that share its connection", () =>
+  it.live("needs no entries for the polls that share its connection", () =>
     Effect.gen(function*() {
       const { entries, say } = yield* polling(0)
       yield* say(["a", "b", "c", "a"].map((name) => poll.replace("live", name)).join(";"))
       expect(entries()).toBe(3)
     }))
 
-  it.scopedLive("is not created by a poll that fails", () =>
+  it.live("is not created by a poll that fails", () =>
     Effect.gen(function*() {
       const { group, say } = yield* polling(0)
       expect(yield* say(poll.replace("events >", "events none > >"))).toMatch(/^-NOGROUP/)

@@ -1,6 +1,7 @@
 /** What a leader does for go-redis, which repeats the open writes when it follows a new leader. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import { Effect, Exit, Fiber, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
 import { ELECTION_MILLIS, GATE_MILLIS, MOVE_MILLIS } from "../../../src/redis/server/Handover.js"
 import { FakeNode } from "../FakeNode.js"
@@ -16,7 +17,7 @@ const start = (isFollowed = true) =>
     let nowMillis = 0
     const loop = { ...EventLoopLive.service, monotonicMillis: () => nowMillis }
     const scope = yield* Scope.make()
-    const server = yield* Scope.extend(serveOnTestClock(node, {}, loop), scope)
+    const server = yield* Scope.provide(serveOnTestClock(node, {}, loop), scope)
     const open = (command: string) =>
       Effect.tap(RawClient.scoped({ host: HOST, port: server.port() }), (client) => {
         client.send(`${command}\r\n`)
@@ -49,15 +50,15 @@ const start = (isFollowed = true) =>
       node.leader = leader
     }
     const writes = () => node.calls.filter(({ kind }) => kind === "write")
-    const close = Effect.forkDaemon(Scope.close(scope, Exit.void))
+    const close = Effect.forkDetach(Scope.close(scope, Exit.void))
     yield* Effect.addFinalizer(() =>
-      Effect.flatMap(close, (fiber) => Effect.zipRight(TestClock.adjust(5_000), Fiber.await(fiber)))
+      Effect.flatMap(close, (fiber) => Effect.andThen(TestClock.adjust(5_000), Fiber.await(fiber)))
     )
     return { close, follow, gate: node.transferGate, goRedis, node, open, pass, send, writes }
   })
 
 describe("a planned transfer", () => {
-  it.scoped("begins when the open writes of go-redis are answered, and not those of others", () =>
+  it.effect("begins when the open writes of go-redis are answered, and not those of others", () =>
     Effect.gen(function*() {
       const { gate, node, open, send, writes } = yield* start()
       node.holdsWrites = true
@@ -69,7 +70,7 @@ describe("a planned transfer", () => {
       expect(gate.mayBegin()).toBe(true)
     }))
 
-  it.scoped("waits for a hung write only for a while", () =>
+  it.effect("waits for a hung write only for a while", () =>
     Effect.gen(function*() {
       const { gate, node, pass, send } = yield* start()
       node.holdsWrites = true
@@ -80,7 +81,7 @@ describe("a planned transfer", () => {
       expect(gate.mayBegin()).toBe(true)
     }))
 
-  it.scoped("lets a pipeline that has begun go on", () =>
+  it.effect("lets a pipeline that has begun go on", () =>
     Effect.gen(function*() {
       const { follow, gate, goRedis, send, writes } = yield* start()
       goRedis.send("INCR a\r\nINC")
@@ -93,7 +94,7 @@ describe("a planned transfer", () => {
       expect(writes()).toHaveLength(2)
     }))
 
-  it.scoped("changes nothing if no client follows the leader", () =>
+  it.effect("changes nothing if no client follows the leader", () =>
     Effect.gen(function*() {
       const { follow, gate, node, send, writes } = yield* start(false)
       node.holdsWrites = true
@@ -107,7 +108,7 @@ describe("a planned transfer", () => {
 })
 
 describe("a new write of go-redis at the former leader", () => {
-  it.scoped.each(["INCR a", "BLPOP jobs 0"])(
+  it.effect.each(["INCR a", "BLPOP jobs 0"])(
     "has no effect if its client moves: %s",
     (command) =>
       Effect.gen(function*() {
@@ -124,7 +125,7 @@ describe("a new write of go-redis at the former leader", () => {
       })
   )
 
-  it.scoped("starts a moment after a slow election if its client stays", () =>
+  it.effect("starts a moment after a slow election if its client stays", () =>
     Effect.gen(function*() {
       const { follow, gate, pass, send, writes } = yield* start()
       gate.mayBegin()
@@ -138,7 +139,7 @@ describe("a new write of go-redis at the former leader", () => {
       expect(writes()).toHaveLength(1)
     }))
 
-  it.scoped("starts if no leader is elected", () =>
+  it.effect("starts if no leader is elected", () =>
     Effect.gen(function*() {
       const { follow, gate, pass, send, writes } = yield* start()
       gate.mayBegin()
@@ -148,7 +149,7 @@ describe("a new write of go-redis at the former leader", () => {
       expect(writes()).toHaveLength(1)
     }))
 
-  it.scoped("starts at the next check after a transfer has failed", () =>
+  it.effect("starts at the next check after a transfer has failed", () =>
     Effect.gen(function*() {
       const { node, pass, send, writes } = yield* start()
       Object.assign(node.disk, { transfer: { to: "n2" } })
@@ -159,7 +160,7 @@ describe("a new write of go-redis at the former leader", () => {
       expect(writes()).toHaveLength(1)
     }))
 
-  it.scoped("does not wait after a change of leader that was not planned", () =>
+  it.effect("does not wait after a change of leader that was not planned", () =>
     Effect.gen(function*() {
       const { follow, pass, send, writes } = yield* start()
       yield* pass(100)
@@ -170,7 +171,7 @@ describe("a new write of go-redis at the former leader", () => {
 })
 
 describe("a leader that shuts down", () => {
-  it.scoped("serves others until go-redis has its answers, and starts no write of it", () =>
+  it.effect("serves others until go-redis has its answers, and starts no write of it", () =>
     Effect.gen(function*() {
       const { close, node, open, pass, send, writes } = yield* start()
       const [second, other] = [yield* open(GO_REDIS), yield* open("PING")]

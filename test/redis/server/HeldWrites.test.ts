@@ -25,7 +25,7 @@ const start = () => {
   fake.held = true
   const real = Effect.runSync(Effect.provide(Node, fake.layer))
   const logged: Array<string> = []
-  const node: Node["Type"] = {
+  const node: Node["Service"] = {
     ...real,
     write: (command, ...rest) => {
       const { words } = Command.decode(command) as Command.Call

@@ -62,7 +62,7 @@ describe.skipIf(!RedisPair.isInstalled)("a large request, compared with Redis", 
   }
 
   beforeAll(async () => {
-    pair = await Effect.runPromise(Scope.extend(RedisPair.make, scope))
+    pair = await Effect.runPromise(Scope.provide(RedisPair.make, scope))
     for (const where of [pair.ours, pair.theirs]) await ask(where, ...setup)
   })
 

@@ -65,7 +65,7 @@ const beginReply = (node: FakeNode, client: RawClient, ...behind: ReadonlyArray<
   })
 
 describe("a reply that takes long", () => {
-  it.scopedLive("is consistent and delays no other client, even if its client does not read", () =>
+  it.live("is consistent and delays no other client, even if its client does not read", () =>
     Effect.gen(function*() {
       const { connect, fill, node } = yield* serve
       fill()
@@ -81,7 +81,7 @@ describe("a reply that takes long", () => {
       expect(fieldsIn(reply)).toBe(FIELDS)
     }))
 
-  it.scopedLive("is not interrupted by an invalidation message", () =>
+  it.live("is not interrupted by an invalidation message", () =>
     Effect.gen(function*() {
       const { connect, fill, node } = yield* serve
       fill()
@@ -98,7 +98,7 @@ describe("a reply that takes long", () => {
       expect(reply.endsWith(`\r\n${behind}`)).toBe(true)
     }))
 
-  it.scopedLive("does not harm the server if its client disconnects", () =>
+  it.live("does not harm the server if its client disconnects", () =>
     Effect.gen(function*() {
       const { connect, fill, node } = yield* serve
       fill()
@@ -109,7 +109,7 @@ describe("a reply that takes long", () => {
       expect(yield* ask(other, "HLEN", "h")).toBe(`:${FIELDS}\r\n`)
     }))
 
-  it.scopedLive("is left out after CLIENT REPLY SKIP", () =>
+  it.live("is left out after CLIENT REPLY SKIP", () =>
     Effect.gen(function*() {
       const { connect, fill } = yield* serve
       fill()
@@ -120,7 +120,7 @@ describe("a reply that takes long", () => {
 })
 
 describe("many requests that take long", () => {
-  it.scopedLive("let other clients be served in between", () =>
+  it.live("let other clients be served in between", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve
       for (const key of ["a", "b"]) {

@@ -4,7 +4,8 @@
  * RAFTCACHE_REDIS_SEED the seed.
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
-import { Effect, Exit, FastCheck as fc, Scope } from "effect"
+import { Effect, Exit, Scope } from "effect"
+import * as fc from "fast-check"
 import { calls, programOf } from "../../kv/lua/library/LibraryCalls.js"
 import { IS_LONG } from "../../Long.js"
 import * as Conversations from "../conversations/Conversation.js"
@@ -23,7 +24,7 @@ describe.skipIf(!RedisPair.isInstalled)("the libraries of Lua, compared with Red
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {
-    pair = await Effect.runPromise(Scope.extend(RedisPair.make, scope))
+    pair = await Effect.runPromise(Scope.provide(RedisPair.make, scope))
   })
 
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))

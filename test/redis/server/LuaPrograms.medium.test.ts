@@ -23,7 +23,7 @@ describe.skipIf(!RedisPair.isInstalled)("programs of Lua, compared with Redis", 
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {
-    pair = await Effect.runPromise(Scope.extend(RedisPair.make, scope))
+    pair = await Effect.runPromise(Scope.provide(RedisPair.make, scope))
   })
 
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))

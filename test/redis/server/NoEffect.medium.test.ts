@@ -3,7 +3,8 @@
  * way in which a server gives up on it. The server runs on a follower of a cluster of whole nodes.
  */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Record, TestClock } from "effect"
+import { Effect, Record } from "effect"
+import { TestClock } from "effect/testing"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as Key from "../../../src/contract/Key.js"
@@ -82,7 +83,7 @@ const start = (leaderlessTimeout: number) =>
     return { endings, faults, observe, other, recover, server }
   })
 
-type Stage = Effect.Effect.Success<ReturnType<typeof start>>
+type Stage = Effect.Success<ReturnType<typeof start>>
 
 /** By default, every request that is not executed is refused. */
 type Row = [keyof Stage["faults"], keyof Stage["endings"], executed: Array<string>, refused?: []]
@@ -91,7 +92,7 @@ type Row = [keyof Stage["faults"], keyof Stage["endings"], executed: Array<strin
 const deniesEffect = (reply: string): boolean => /^$|^-(?!UNKNOWN)|^\*-1/.test(reply)
 
 describe.concurrent("a request that is pending", () => {
-  it.scoped.each<Row>(
+  it.effect.each<Row>(
     [
       ["hears no other node", "sends its clients away", ALL],
       ["hears no other node", "closes its server", ALL],

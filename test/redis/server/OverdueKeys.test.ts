@@ -42,14 +42,14 @@ const READS: ReadonlyArray<readonly [name: string, read: string, reply: string]>
 
 describe("what has expired by the node's clock, but not by the log's,", () => {
   for (const [name, read, reply] of READS) {
-    it.scopedLive(`makes ${name} wait for the leader's time`, () =>
+    it.live(`makes ${name} wait for the leader's time`, () =>
       Effect.gen(function*() {
         const { node, say } = yield* overdue
         assert.strictEqual(yield* say(read), reply)
         assert.deepStrictEqual(node.modes, ["linearizable", "timed"])
       }))
 
-    it.scopedLive(`is hidden from ${name} as a stale read`, () =>
+    it.live(`is hidden from ${name} as a stale read`, () =>
       Effect.gen(function*() {
         const { node, say } = yield* overdue
         assert.strictEqual(yield* say(`RAFT READ stale ${read}`), reply)
@@ -57,14 +57,14 @@ describe("what has expired by the node's clock, but not by the log's,", () => {
       }))
   }
 
-  it.scopedLive("does not delay reads of other keys", () =>
+  it.live("does not delay reads of other keys", () =>
     Effect.gen(function*() {
       const { node, say } = yield* overdue
       assert.strictEqual(yield* say("MGET kept absent"), "*2 $1 v $-1")
       assert.deepStrictEqual(node.modes, ["linearizable"])
     }))
 
-  it.scopedLive("is returned if the leader's clock is slower, after one wait for a pipeline", () =>
+  it.live("is returned if the leader's clock is slower, after one wait for a pipeline", () =>
     Effect.gen(function*() {
       const { node, say } = yield* overdue
       node.clocks.leader = TTL_MILLIS - 1
@@ -73,7 +73,7 @@ describe("what has expired by the node's clock, but not by the log's,", () => {
       assert.deepStrictEqual([node.store.lookups.hits, node.store.lookups.misses], [2, 0])
     }))
 
-  it.scopedLive("is absent for WATCH, so that its removal does not abort the transaction", () =>
+  it.live("is absent for WATCH, so that its removal does not abort the transaction", () =>
     Effect.gen(function*() {
       const { say } = yield* overdue
       assert.strictEqual(
@@ -82,7 +82,7 @@ describe("what has expired by the node's clock, but not by the log's,", () => {
       )
     }))
 
-  it.scopedLive("is not returned if the leader's time does not come", () =>
+  it.live("is not returned if the leader's time does not come", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* overdue
       const client = yield* connect
@@ -99,7 +99,7 @@ describe("what has expired by the node's clock, but not by the log's,", () => {
       assert.match(reply, /^-CLUSTERDOWN/)
     }))
 
-  it.scopedLive("is invalidated for a client with tracking before a read shows it as gone", () =>
+  it.live("is invalidated for a client with tracking before a read shows it as gone", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* overdue
       const client = yield* connect

@@ -1,6 +1,7 @@
 /** What the Redis clients of a follower notice while its disk pauses. The nodes are complete. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Option, TestClock } from "effect"
+import { Effect, Option } from "effect"
+import { TestClock } from "effect/testing"
 import * as Readiness from "../../../src/cli/http/Readiness.js"
 import * as Command from "../../../src/contract/Command.js"
 import { Node } from "../../../src/node/Node.js"
@@ -28,7 +29,7 @@ const start = Effect.gen(function*() {
   const id = cluster.ids.find((each) => each !== leader)!
   const server = yield* serve(cluster, id, DEFAULT_TIMEOUT_MILLIS)
   const openGates = Effect.forEach(cluster.ids, (each) => cluster.gate(each).open)
-  yield* Effect.addFinalizer(() => Effect.zipRight(openGates, elapse(server.close)))
+  yield* Effect.addFinalizer(() => Effect.andThen(openGates, elapse(server.close)))
   const open = (...commands: ReadonlyArray<string>) =>
     Effect.gen(function*() {
       const client = server.connect()
@@ -59,7 +60,7 @@ const start = Effect.gen(function*() {
 const messagesOf = ({ received }: { received: string }) => received.match(/^m\d+/gm)?.length ?? 0
 
 describe("while a follower's disk pauses", () => {
-  it.scoped("its clients write, read and get messages, also on new connections", () =>
+  it.effect("its clients write, read and get messages, also on new connections", () =>
     Effect.gen(function*() {
       const { cluster, id, open, openGates, publishFor } = yield* start
       const [writer, subscriber] = [yield* open("DEL visits"), yield* open("SUBSCRIBE news")]
@@ -70,25 +71,25 @@ describe("while a follower's disk pauses", () => {
       const late = yield* open("CLIENT SETINFO lib-name redis-py", "INCR visits", "SUBSCRIBE news")
       yield* publishFor(1)
       expect([subscriber, late].map(messagesOf)).toEqual([PAUSE_SECONDS + 1, 1])
-      yield* Effect.zipRight(openGates, TestClock.adjust(200))
+      yield* Effect.andThen(openGates, TestClock.adjust(200))
       expect([writer, subscriber, late].filter(({ isClosed }) => isClosed)).toEqual([])
     }))
 
-  it.scoped("its subscribers stay if all disks pause, and it is one fsync behind", () =>
+  it.effect("its subscribers stay if all disks pause, and it is one fsync behind", () =>
     Effect.gen(function*() {
       const { atLeader, cluster, id, open, openGates, publishFor } = yield* start
       const subscriber = yield* open("SUBSCRIBE news")
       yield* cluster.gate(id).close
       yield* atLeader("incr", "visits")
       yield* Effect.forEach(cluster.ids, (each) => cluster.gate(each).close)
-      yield* Effect.fork(cluster.write(id, TestCluster.increment("visits")))
+      yield* Effect.forkChild(cluster.write(id, TestCluster.increment("visits")))
       yield* TestClock.adjust(PAUSE_SECONDS * 1_000)
       yield* openGates
       yield* publishFor(1)
       expect([subscriber.isClosed, messagesOf(subscriber)]).toEqual([false, 1])
     }))
 
-  it.scoped("it is not ready, so that no rollout stops a second node", () =>
+  it.effect("it is not ready, so that no rollout stops a second node", () =>
     Effect.gen(function*() {
       const { atLeader, cluster, id, openGates } = yield* start
       const node = yield* Effect.provide(Node, cluster.services(id))
@@ -101,23 +102,23 @@ describe("while a follower's disk pauses", () => {
       expect(yield* check).toEqual(Option.none())
     }))
 
-  it.scoped.each([[true, /^-TRYAGAIN[^\n]*\n$/], [false, /^:\d+/]] as const)(
+  it.effect.each([[true, /^-TRYAGAIN[^\n]*\n$/], [false, /^:\d+/]] as const)(
     "it refuses a backup only if its log lacks earlier writes (%s)",
     ([isBehind, reply]) =>
       Effect.gen(function*() {
         const { atLeader, cluster, id, open, openGates } = yield* start
-        yield* Effect.zipRight(atLeader("set", "a", "1"), TestClock.adjust(100))
+        yield* Effect.andThen(atLeader("set", "a", "1"), TestClock.adjust(100))
         yield* cluster.gate(id).close
-        if (isBehind) yield* Effect.zipRight(atLeader("set", "a", "2"), TestClock.adjust(100))
+        if (isBehind) yield* Effect.andThen(atLeader("set", "a", "2"), TestClock.adjust(100))
         const client = yield* open("RAFT BACKUP")
         yield* TestClock.adjust(DISK_WAIT_MILLIS)
-        yield* Effect.zipRight(openGates, until(() => cluster.status(id).snapshotIndex > 0))
+        yield* Effect.andThen(openGates, until(() => cluster.status(id).snapshotIndex > 0))
         yield* until(() => client.received !== "")
         expect(client.received).toMatch(reply)
       })
   )
 
-  it.scoped("beyond the bound, a read of a key is refused at once, and a probe waits", () =>
+  it.effect("beyond the bound, a read of a key is refused at once, and a probe waits", () =>
     Effect.gen(function*() {
       const { open, pauseBeyondBound } = yield* start
       const first = yield* open("GET a")
@@ -130,7 +131,7 @@ describe("while a follower's disk pauses", () => {
       expect(probe.received).toMatch(/^-TRYAGAIN/)
     }))
 
-  it.scoped("beyond the bound, a subscriber is sent away once, and misses nothing later", () =>
+  it.effect("beyond the bound, a subscriber is sent away once, and misses nothing later", () =>
     Effect.gen(function*() {
       const { open, openGates, pauseBeyondBound, publishFor } = yield* start
       const first = yield* open("SUBSCRIBE news")
@@ -139,7 +140,7 @@ describe("while a follower's disk pauses", () => {
       const second = yield* open("CLIENT SETINFO lib-name redis-py", "SUBSCRIBE news")
       expect((yield* open("INCR visits")).received).toMatch(/^-READONLY/)
       yield* publishFor(2)
-      yield* Effect.zipRight(openGates, TestClock.adjust(1_000))
+      yield* Effect.andThen(openGates, TestClock.adjust(1_000))
       expect([second.isClosed, messagesOf(second)]).toEqual([false, 2])
     }))
 })

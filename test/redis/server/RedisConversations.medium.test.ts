@@ -7,7 +7,8 @@
  * commands, such as "list,generic".
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
-import { Effect, Exit, FastCheck as fc, Scope } from "effect"
+import { Effect, Exit, Scope } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Resp from "../../../src/wire/Resp.js"
 import { runs } from "../../Long.js"
@@ -58,7 +59,7 @@ const agree = async (pair: RedisPair.Pair, numRuns: number, has: Has): Promise<v
 }
 
 describe.skipIf(!RedisPair.isInstalled)("two Redis servers", () => {
-  it.scoped(
+  it.effect(
     "agree on random conversations, apart from the listed differences",
     () =>
       Effect.gen(function*() {
@@ -78,7 +79,7 @@ describe.skipIf(!RedisPair.isInstalled)(
     let theirs: ReadonlySet<string>
 
     beforeAll(async () => {
-      pair = await Effect.runPromise(Scope.extend(RedisPair.make, scope))
+      pair = await Effect.runPromise(Scope.provide(RedisPair.make, scope))
       const heard = await Conversations.withBoth(pair, Conversations.alone(["COMMAND"]))
       ours = new Set(namesIn(heard.ours.replies[0]!))
       theirs = new Set(namesIn(heard.theirs.replies[0]!))

@@ -20,7 +20,7 @@ const ioredis = [["5", Redis], ["6", Redis6 as unknown as typeof Redis]] as cons
 const names = Commands.all.map(({ name }) => name).toSorted()
 
 describe("COMMAND", () => {
-  it.scopedLive.each(nodeRedis)(
+  it.live.each(nodeRedis)(
     "is understood by node-redis %s, in RESP2 and RESP3",
     ([, create]) =>
       Effect.gen(function*() {
@@ -52,7 +52,7 @@ describe("COMMAND", () => {
       })
   )
 
-  it.scopedLive.each(ioredis)(
+  it.live.each(ioredis)(
     "is understood by ioredis %s",
     ([, Client]) =>
       Effect.gen(function*() {

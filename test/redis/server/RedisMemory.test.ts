@@ -39,7 +39,7 @@ describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () 
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {
-    pair = await Effect.runPromise(Scope.extend(RedisPair.make, scope))
+    pair = await Effect.runPromise(Scope.provide(RedisPair.make, scope))
   })
 
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
@@ -128,7 +128,7 @@ describe("a transaction in a full cache", () => {
   const OOM = "OOM command not allowed when used memory > 'maxmemory'."
   const ABORTED = "EXECABORT Transaction discarded because of previous errors."
 
-  it.scopedLive.each(
+  it.live.each(
     [
       ["get a; exists a", ["QUEUED", "QUEUED", ["1", "1"]]],
       ["get a; ping", ["QUEUED", "QUEUED", ["1", "PONG"]]],
@@ -152,7 +152,7 @@ describe("a node whose maxmemory is lowered", () => {
   const KEY_BYTES = Size.ofRecords.keyBytes + 2
   const MEMORY_LINES = /^(used_memory|maxmemory|evicted)[^:]*:.*$/gm
 
-  it.scopedLive("evicts keys, and reports it in INFO", () =>
+  it.live("evicts keys, and reports it in INFO", () =>
     Effect.gen(function*() {
       const pair = yield* RedisPair.ours
       const said = yield* Effect.promise(async () => {

@@ -93,7 +93,7 @@ describe.skipIf(!RedisPair.isInstalled)("the list of commands, compared with tha
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {
-    pair = await Effect.runPromise(Scope.extend(RedisPair.make, scope))
+    pair = await Effect.runPromise(Scope.provide(RedisPair.make, scope))
   })
 
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))

@@ -25,7 +25,7 @@ const ping = (client: RawClient) =>
   })
 
 describe("other clients are still served when a client", () => {
-  it.scopedLive("sends 100,000 commands at once, and receives every reply", () =>
+  it.live("sends 100,000 commands at once, and receives every reply", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const [eager, other] = [yield* connect, yield* connect]
@@ -37,7 +37,7 @@ describe("other clients are still served when a client", () => {
       expect(received.split("\r\n").length).toBe(PIPELINED + 1)
     }))
 
-  it.scopedLive("announces a value of 512 MiB, and sends only a part of it", () =>
+  it.live("announces a value of 512 MiB, and sends only a part of it", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
       const [broad, other] = [yield* connect, yield* connect]
@@ -50,7 +50,7 @@ describe("other clients are still served when a client", () => {
       expect(broad.received).toBe("")
     }))
 
-  it.scopedLive("announces a million arguments, and sends none", () =>
+  it.live("announces a million arguments, and sends none", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
       const clients = yield* Effect.all(Array.from({ length: 50 }, () => connect))
@@ -58,7 +58,7 @@ describe("other clients are still served when a client", () => {
       expect(yield* ping(yield* connect)).toBe(PONG)
     }))
 
-  it.scopedLive("sends a request byte by byte, but not the last byte", () =>
+  it.live("sends a request byte by byte, but not the last byte", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const [slow, other] = [yield* connect, yield* connect]
@@ -70,7 +70,7 @@ describe("other clients are still served when a client", () => {
       expect(node.calls).toEqual([])
     }))
 
-  it.scopedLive("closes its side, and does not read its many replies", () =>
+  it.live("closes its side, and does not read its many replies", () =>
     Effect.gen(function*() {
       const { connect, converse, where } = yield* serve()
       const value = "v".repeat(MEBIBYTE)
@@ -84,7 +84,7 @@ describe("other clients are still served when a client", () => {
       deaf.socket.destroy()
     }))
 
-  it.scopedLive("is one of hundreds that send nothing", () =>
+  it.live("is one of hundreds that send nothing", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
       const idle = yield* Effect.forEach(Array.from({ length: IDLE_CONNECTIONS }), () => connect, {

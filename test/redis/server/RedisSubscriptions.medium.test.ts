@@ -3,7 +3,8 @@
  * subscriber receives byte for byte, both replies and messages.
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
-import { Effect, Exit, FastCheck as fc, Scope } from "effect"
+import { Effect, Exit, Scope } from "effect"
+import * as fc from "fast-check"
 import type * as Net from "node:net"
 import { ID_OR_VERSION } from "../conversations/Differences.js"
 import * as RedisPair from "../conversations/RedisPair.js"
@@ -109,7 +110,7 @@ describe.skipIf(!RedisPair.isInstalled)("subscribers, compared with those of Red
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {
-    pair = await Effect.runPromise(Scope.extend(RedisPair.make, scope))
+    pair = await Effect.runPromise(Scope.provide(RedisPair.make, scope))
   })
 
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))

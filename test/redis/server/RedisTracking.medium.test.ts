@@ -44,7 +44,7 @@ const two = (...options: ReadonlyArray<string>) =>
   })
 
 describe("CLIENT TRACKING", () => {
-  it.scopedLive("sends one invalidation message for each changed key that a client has read", () =>
+  it.live("sends one invalidation message for each changed key that a client has read", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       yield* say(one)
@@ -54,7 +54,7 @@ describe("CLIENT TRACKING", () => {
       assert.strictEqual(yield* say(one), told)
     }))
 
-  it.scopedLive("invalidates all keys of a client that reads too many at once", () =>
+  it.live("invalidates all keys of a client that reads too many at once", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       const read = (count: number) => `EXISTS ${"a ".repeat(count - 1)}b`
@@ -68,7 +68,7 @@ describe("CLIENT TRACKING", () => {
       assert.strictEqual(yield* say(one), "")
     }))
 
-  it.scopedLive("limits the number of prefixes of a client", () =>
+  it.live("limits the number of prefixes of a client", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
       const [one, other] = [yield* connect, yield* connect]
@@ -84,7 +84,7 @@ describe("CLIENT TRACKING", () => {
       assert.strictEqual(yield* say(one, track([" PREFIX z"])).pipe(Effect.map(last)), refusal)
     }))
 
-  it.scopedLive("sends the message for a client's own write after the reply", () =>
+  it.live("sends the message for a client's own write after the reply", () =>
     Effect.gen(function*() {
       const { one } = yield* two()
       assert.strictEqual(
@@ -94,7 +94,7 @@ describe("CLIENT TRACKING", () => {
       assert.strictEqual(yield* say(one, "FLUSHALL", "PING"), `+OK\r\n${ALL_GONE}+PONG\r\n`)
     }))
 
-  it.scopedLive("sends the message for a key that a transaction reads and writes after EXEC", () =>
+  it.live("sends the message for a key that a transaction reads and writes after EXEC", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       assert.strictEqual(
@@ -105,7 +105,7 @@ describe("CLIENT TRACKING", () => {
       assert.strictEqual(yield* say(one), invalidate("b"))
     }))
 
-  it.scopedLive("does not track the reads of an aborted transaction", () =>
+  it.live("does not track the reads of an aborted transaction", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       yield* say(one, "WATCH a")
@@ -115,7 +115,7 @@ describe("CLIENT TRACKING", () => {
       assert.strictEqual(yield* say(one), "")
     }))
 
-  it.scopedLive("tracks TTL and PTTL, which go through the log, like other reads", () =>
+  it.live("tracks TTL and PTTL, which go through the log, like other reads", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       assert.strictEqual(yield* say(one, "TTL a", "PTTL b"), ":-2\r\n:-2\r\n")
@@ -123,7 +123,7 @@ describe("CLIENT TRACKING", () => {
       assert.strictEqual(yield* say(one), invalidate("a") + invalidate("b"))
     }))
 
-  it.scopedLive("sends messages even after CLIENT REPLY OFF", () =>
+  it.live("sends messages even after CLIENT REPLY OFF", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       yield* say(one, "GET a")
@@ -134,7 +134,7 @@ describe("CLIENT TRACKING", () => {
       yield* Effect.promise(() => one.until((received) => received.endsWith(invalidate("a"))))
     }))
 
-  it.scopedLive("sends nothing after OFF or RESET, or in RESP2", () =>
+  it.live("sends nothing after OFF or RESET, or in RESP2", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       for (const end of ["CLIENT TRACKING OFF", "RESET", "HELLO 2"]) {
@@ -144,7 +144,7 @@ describe("CLIENT TRACKING", () => {
       }
     }))
 
-  it.scopedLive("still tracks earlier reads after it was turned off and on", () =>
+  it.live("still tracks earlier reads after it was turned off and on", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       yield* say(one, "GET a", "CLIENT TRACKING OFF", "CLIENT TRACKING ON")
@@ -163,7 +163,7 @@ describe("CLIENT CACHING", () => {
       return ["a", "b"].filter((key) => told.includes(invalidate(key)))
     })
 
-  it.scopedLive.each(
+  it.live.each(
     [
       ["OPTIN", "a", ["CLIENT CACHING YES", "GET a", "GET b"]],
       ["OPTIN", "", ["CLIENT CACHING YES", "PING", "GET a"]],
@@ -191,7 +191,7 @@ describe("CLIENT CACHING", () => {
 })
 
 describe("CLIENT TRACKING with REDIRECT", () => {
-  it.scopedLive("sends the messages to another client until that one disconnects", () =>
+  it.live("sends the messages to another client until that one disconnects", () =>
     Effect.gen(function*() {
       const { connect, one, other } = yield* two("NOLOOP")
       const third = yield* connect
@@ -216,7 +216,7 @@ describe("a client with tracking that does not read its replies", () => {
 
   const FRAME = `$${LONG.length}\r\n${LONG}\r\n`
 
-  it.scopedLive.each(
+  it.live.each(
     [
       ["has a read executed when its reply is written", "GET", 1, ["GET a"], "_\r\n"],
       [
@@ -254,7 +254,7 @@ describe("a client with tracking that does not read its replies", () => {
 })
 
 describe("a client with tracking, if a write is applied before its reply is written", () => {
-  it.scopedLive.each(
+  it.live.each(
     [
       ["EVAL_RO", ["EVAL_RO return(-1) 1 a"], ":-1\r\n"],
       ["EXEC", ["MULTI", "GET a", "EXEC"], "+OK\r\n+QUEUED\r\n*1\r\n$3\r\nold\r\n"]
@@ -279,7 +279,7 @@ describe("a client with tracking, if a write is applied before its reply is writ
 })
 
 describe("a client with tracking, if a write is applied before its read is executed", () => {
-  it.scopedLive("receives the message for the write before the reply, which may show it", () =>
+  it.live("receives the message for the write before the reply, which may show it", () =>
     Effect.gen(function*() {
       const { node, one, other } = yield* two()
       yield* say(one, "GET a")
@@ -295,7 +295,7 @@ describe("a client with tracking, if a write is applied before its read is execu
 })
 
 describe("the server", () => {
-  it.scopedLive("reports tracking in CLIENT LIST, CLIENT INFO and INFO", () =>
+  it.live("reports tracking in CLIENT LIST, CLIENT INFO and INFO", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       yield* say(one, "GET a", "GET b")
@@ -314,7 +314,7 @@ describe("the server", () => {
       assert.match(yield* say(other, "CLIENT INFO"), /flags=N [^\n]* redir=-1 /)
     }))
 
-  it.scopedLive("invalidates keys at once when tracking-table-max-keys is lowered", () =>
+  it.live("invalidates keys at once when tracking-table-max-keys is lowered", () =>
     Effect.gen(function*() {
       const { one, other } = yield* two()
       yield* say(one, "GET a", "GET b")
@@ -322,7 +322,7 @@ describe("the server", () => {
       assert.match(yield* say(one), /^>2\r\n\$10\r\ninvalidate\r\n\*1\r\n\$1\r\n[ab]\r\n$/)
     }))
 
-  it.scopedLive("forgets the reads of a client that disconnects", () =>
+  it.live("forgets the reads of a client that disconnects", () =>
     Effect.gen(function*() {
       const { node, one, other } = yield* two()
       yield* say(one, "GET a")

@@ -27,7 +27,7 @@ describe("the change of a key that a script has not declared", () => {
       [`${ON}; EVAL_RO ${MANY} 0`, "all"]
     ] as const
   ) {
-    it.scopedLive(`invalidates ${invalidated} after ${lines}`, () =>
+    it.live(`invalidates ${invalidated} after ${lines}`, () =>
       Effect.gen(function*() {
         const { ask, connect } = yield* serve()
         const client = yield* connect

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Deferred, Effect, Exit, Fiber, Scope, TestClock } from "effect"
+import { Deferred, Effect, Exit, Fiber, Scope } from "effect"
+import { TestClock } from "effect/testing"
 import { vi } from "vitest"
 import * as Command from "../../../src/contract/Command.js"
 import * as Key from "../../../src/contract/Key.js"
@@ -30,7 +31,7 @@ const has = (text: string) => (received: string) => received.includes(text)
 const kinds = (node: FakeNode) => node.calls.map(({ kind }) => kind)
 
 describe("a client of the Redis server", () => {
-  it.scopedLive("receives the replies to a pipeline in order, even if it closes its side", () =>
+  it.live("receives the replies to a pipeline in order, even if it closes its side", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       const replies = yield* converse(
@@ -53,7 +54,7 @@ describe("a client of the Redis server", () => {
       )
     }))
 
-  it.scopedLive.each(["end", "resetAndDestroy"] as const)(
+  it.live.each(["end", "resetAndDestroy"] as const)(
     "leaves orphans behind after %s",
     (leave) =>
       Effect.gen(function*() {
@@ -71,7 +72,7 @@ describe("a client of the Redis server", () => {
       })
   )
 
-  it.scopedLive("is a bulk load if two large values take all the room of its connection", () =>
+  it.live("is a bulk load if two large values take all the room of its connection", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const client = yield* connect
@@ -81,7 +82,7 @@ describe("a client of the Redis server", () => {
       expect(node.senders[0]!.isBulk).toBe(true)
     }))
 
-  it.scopedLive("receives the same replies if its bytes arrive one by one", () =>
+  it.live("receives the same replies if its bytes arrive one by one", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
       const client = yield* connect
@@ -90,7 +91,7 @@ describe("a client of the Redis server", () => {
       expect(yield* until(client, has("$2"))).toBe("+OK\r\n$2\r\n\r\n\r\n")
     }))
 
-  it.scopedLive("may use every byte in keys and values", () =>
+  it.live("may use every byte in keys and values", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       const bytes = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("")
@@ -98,7 +99,7 @@ describe("a client of the Redis server", () => {
         .toBe(`+OK\r\n$256\r\n${bytes}\r\n`)
     }))
 
-  it.scopedLive("is disconnected by QUIT, and no later request is executed", () =>
+  it.live("is disconnected by QUIT, and no later request is executed", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const client = yield* connect
@@ -107,7 +108,7 @@ describe("a client of the Redis server", () => {
       expect(kinds(node)).toEqual(["write"])
     }))
 
-  it.scopedLive("receives a protocol error after its other replies, and is disconnected", () =>
+  it.live("receives a protocol error after its other replies, and is disconnected", () =>
     Effect.gen(function*() {
       const { connect } = yield* serve()
       const client = yield* connect
@@ -116,7 +117,7 @@ describe("a client of the Redis server", () => {
         .toBe(":1\r\n-ERR Protocol error: expected '$', got ':'\r\n")
     }))
 
-  it.scopedLive("is disconnected without a reply if it sends HTTP, as a browser would", () =>
+  it.live("is disconnected without a reply if it sends HTTP, as a browser would", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const client = yield* connect
@@ -125,7 +126,7 @@ describe("a client of the Redis server", () => {
       expect(node.calls).toEqual([])
     }))
 
-  it.scopedLive("receives an error for a value that is too long, and stays connected", () =>
+  it.live("receives an error for a value that is too long, and stays connected", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       const value = "v".repeat(Command.VALUE_LIMIT_BYTES)
@@ -142,7 +143,7 @@ describe("a client of the Redis server", () => {
       )
     }))
 
-  it.scopedLive("receives an error instead of a reply that would be too long", () =>
+  it.live("receives an error instead of a reply that would be too long", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve()
       const value = "v".repeat(Command.VALUE_LIMIT_BYTES)
@@ -157,7 +158,7 @@ describe("a client of the Redis server", () => {
 })
 
 describe("a connection", () => {
-  it.scopedLive("sends consecutive writes to the node without waiting", () =>
+  it.live("sends consecutive writes to the node without waiting", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -169,7 +170,7 @@ describe("a connection", () => {
       expect(yield* until(client, has(":2"))).toBe("+OK\r\n+PONG\r\n:2\r\n")
     }))
 
-  it.scopedLive("uses one read of the node for all reads that arrive together", () =>
+  it.live("uses one read of the node for all reads that arrive together", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -184,7 +185,7 @@ describe("a connection", () => {
       calls[1]!.answer()
     }))
 
-  it.scopedLive("shows each read the writes before it, and none after it", () =>
+  it.live("shows each read the writes before it, and none after it", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -200,7 +201,7 @@ describe("a connection", () => {
       expect(yield* until(client, has("3"))).toBe("+OK\r\n+OK\r\n$1\r\n2\r\n+OK\r\n$1\r\n3\r\n")
     }))
 
-  it.scopedLive("rejects a read if a snapshot has replaced the write after it", () =>
+  it.live("rejects a read if a snapshot has replaced the write after it", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -218,7 +219,7 @@ describe("a connection", () => {
       )
     }))
 
-  it.scopedLive("lets writes wait for an earlier WATCH, and for a read with client tracking", () =>
+  it.live("lets writes wait for an earlier WATCH, and for a read with client tracking", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -243,7 +244,7 @@ describe("a connection", () => {
       yield* called(node, 4)
     }))
 
-  it.scopedLive("lets a transaction wait only if a key is watched", () =>
+  it.live("lets a transaction wait only if a key is watched", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -267,7 +268,7 @@ describe("a connection", () => {
       yield* called(node, 7)
     }))
 
-  it.scopedLive("replies in the order of the requests, in whatever order the node answers", () =>
+  it.live("replies in the order of the requests, in whatever order the node answers", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -280,7 +281,7 @@ describe("a connection", () => {
         .toBe("-UNKNOWN write outcome unknown\r\n:1\r\n+PONG\r\n")
     }))
 
-  it.scopedLive("changes the protocol for the replies after HELLO, not for earlier ones", () =>
+  it.live("changes the protocol for the replies after HELLO, not for earlier ones", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -296,7 +297,7 @@ describe("a connection", () => {
 })
 
 describe("a request that the node does not execute", () => {
-  it.scopedLive.each(
+  it.live.each(
     [
       ["NoLeader", "CLUSTERDOWN No Raft leader: "],
       ["Overloaded", "TRYAGAIN "],
@@ -322,7 +323,7 @@ describe("a request that the node does not execute", () => {
       })
   )
 
-  it.scopedLive("receives exactly this error if it is a write with an unknown outcome", () =>
+  it.live("receives exactly this error if it is a write with an unknown outcome", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -334,7 +335,7 @@ describe("a request that the node does not execute", () => {
 })
 
 describe("a client that sends requests faster than they are answered", () => {
-  it.scopedLive("has a limited number of requests in progress, and receives every reply", () =>
+  it.live("has a limited number of requests in progress, and receives every reply", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -353,7 +354,7 @@ describe("a client that sends requests faster than they are answered", () => {
       expect(yield* until(client, (received) => received.length >= replies.length)).toBe(replies)
     }))
 
-  it.scopedLive("is not read from while its earlier requests wait", () =>
+  it.live("is not read from while its earlier requests wait", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       node.held = true
@@ -374,7 +375,7 @@ describe("a client that sends requests faster than they are answered", () => {
       expect(received === replies).toBe(true)
     }))
 
-  it.scopedLive("has few replies in memory while it does not read, and loses none", () =>
+  it.live("has few replies in memory while it does not read, and loses none", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const other = yield* connect
@@ -403,7 +404,7 @@ describe("a client that sends requests faster than they are answered", () => {
       expect(looked.mock.calls.length).toBe(count)
     }))
 
-  it.scopedLive("may disconnect at any time", () =>
+  it.live("may disconnect at any time", () =>
     Effect.gen(function*() {
       const { connect, converse, node } = yield* serve()
       node.held = true
@@ -420,7 +421,7 @@ describe("a client that sends requests faster than they are answered", () => {
 })
 
 describe("the Redis server", () => {
-  it.scopedLive("rejects and counts connections beyond its limit, as Redis does", () =>
+  it.live("rejects and counts connections beyond its limit, as Redis does", () =>
     Effect.gen(function*() {
       const { connect, converse } = yield* serve({ connectionsLimit: 2 })
       const one = yield* connect
@@ -435,7 +436,7 @@ describe("the Redis server", () => {
       expect(yield* converse(request("PING"))).toBe("+PONG\r\n")
     }))
 
-  it.scopedLive("explains what to do if its port is in use", () =>
+  it.live("explains what to do if its port is in use", () =>
     Effect.gen(function*() {
       const { where } = yield* serve()
       const error = yield* Effect.flip(serve({ port: where.port }))
@@ -447,39 +448,39 @@ describe("the Redis server", () => {
       )
     }))
 
-  it.scopedLive("explains what to do if it cannot listen on its address", () =>
+  it.live("explains what to do if it cannot listen on its address", () =>
     Effect.gen(function*() {
       const error = yield* Effect.flip(serve({ host: "192.0.2.1", protectedMode: false }))
       expect(error.reason).toBe("Listen")
       expect(error.message).toContain("Choose an address of this machine")
     }))
 
-  it.scopedLive("answers the requests that it has received before it closes", () =>
+  it.live("answers the requests that it has received before it closes", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
-      const { connect, node } = yield* Scope.extend(serve(), scope)
+      const { connect, node } = yield* Scope.provide(serve(), scope)
       node.held = true
       const busy = yield* connect
       const idle = yield* connect
       busy.send(request("INCR", "a"))
       const [write] = yield* called(node, 1)
-      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
+      const closing = yield* Effect.forkChild(Scope.close(scope, Exit.void))
       expect(yield* Effect.promise(() => idle.ended())).toBe("")
       write!.answer()
       expect(yield* Effect.promise(() => busy.ended())).toBe(":1\r\n")
       yield* Fiber.join(closing)
     }))
 
-  it.scoped("leaves requests unanswered that its stopping node refuses", () =>
+  it.effect("leaves requests unanswered that its stopping node refuses", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
-      const { connect, node } = yield* Scope.extend(serve(), scope)
+      const { connect, node } = yield* Scope.provide(serve(), scope)
       node.held = true
       const client = yield* connect
       client.send(request("INCR", "a") + request("INCR", "a") + request("PING"))
       const [begun, refused] = yield* called(node, 2)
-      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
-      while (!node.hasLeft) yield* Effect.yieldNow()
+      const closing = yield* Effect.forkChild(Scope.close(scope, Exit.void))
+      while (!node.hasLeft) yield* Effect.yieldNow
       begun!.answer()
       refused!.answer({ _tag: "Refused", reason: "Stopping" })
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS)
@@ -487,16 +488,16 @@ describe("the Redis server", () => {
       yield* Fiber.join(closing)
     }))
 
-  it.scoped("answers what it has begun, and leaves the rest for the client to send again", () =>
+  it.effect("answers what it has begun, and leaves the rest for the client to send again", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
-      const { connect, node } = yield* Scope.extend(serve(), scope)
+      const { connect, node } = yield* Scope.provide(serve(), scope)
       node.held = true
       const client = yield* connect
       client.send(request("INCR", "a"))
       const [begun] = yield* called(node, 1)
-      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
-      while (!node.hasLeft) yield* Effect.yieldNow()
+      const closing = yield* Effect.forkChild(Scope.close(scope, Exit.void))
+      while (!node.hasLeft) yield* Effect.yieldNow
       client.send(request("INCR", "a"))
       begun!.answer()
       yield* until(client, has(":1"))
@@ -508,28 +509,28 @@ describe("the Redis server", () => {
       yield* Fiber.join(closing)
     }))
 
-  it.scoped("closes at once when its clients have disconnected", () =>
+  it.effect("closes at once when its clients have disconnected", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
-      const { connect } = yield* Scope.extend(serve(), scope)
+      const { connect } = yield* Scope.provide(serve(), scope)
       const client = yield* connect
-      const closing = yield* Effect.fork(Scope.close(scope, Exit.void))
+      const closing = yield* Effect.forkChild(Scope.close(scope, Exit.void))
       client.socket.end()
       yield* Fiber.join(closing)
     }))
 
-  it.scoped("waits a limited time for open requests, and then reports their true state", () =>
+  it.effect("waits a limited time for open requests, and then reports their true state", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()
-      const { connect, node } = yield* Scope.extend(serve(), scope)
+      const { connect, node } = yield* Scope.provide(serve(), scope)
       node.held = true
       const client = yield* connect
       client.send(request("INCR", "a") + request("GET", "a"))
       yield* called(node, 1)
       const closed = yield* Deferred.make<void>()
-      yield* Effect.fork(
+      yield* Effect.forkChild(
         Scope.close(scope, Exit.void).pipe(
-          Effect.zipRight(Deferred.succeed(closed, undefined))
+          Effect.andThen(Deferred.succeed(closed, undefined))
         )
       )
       yield* TestClock.adjust(RedisServer.LINGER_MILLIS)

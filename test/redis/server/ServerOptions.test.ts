@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { serve } from "../FakeServer.js"
 
 describe("the options of the Redis server", () => {
-  it.scoped("may be spelt like those of a node", () =>
+  it.effect("may be spelt like those of a node", () =>
     Effect.gen(function*() {
       const { ask } = yield* serve(
         { connectionsLimit: 5, port: "0", cluster_mode: false } as object
@@ -15,7 +15,7 @@ describe("the options of the Redis server", () => {
       ])
     }))
 
-  it.scoped.each<readonly [object, string]>([
+  it.effect.each<readonly [object, string]>([
     [{ protected: false }, `has no option protected. Did you mean "protectedMode"?`],
     [{ requirepass: "pw" }, "RedisServer.layer has no option requirepass"],
     [{ protectedMode: "no" }, `protectedMode: "no" is not true or false`],

@@ -12,7 +12,7 @@ const exchange = (client: RawClient, requests: string, end: string) =>
   })
 
 describe("a node that catches up by a snapshot", () => {
-  it.scopedLive.each(["SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"])(
+  it.live.each(["SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE"])(
     "disconnects a client of %s, which may have missed messages",
     (command) =>
       Effect.gen(function*() {
@@ -25,7 +25,7 @@ describe("a node that catches up by a snapshot", () => {
       })
   )
 
-  it.scopedLive("keeps the subscribers of messages that are not in the log", () =>
+  it.live("keeps the subscribers of messages that are not in the log", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const client = yield* connect
@@ -35,7 +35,7 @@ describe("a node that catches up by a snapshot", () => {
       assert.include(yield* exchange(client, request("PING"), "\r\n\r\n"), "pong")
     }))
 
-  it.scopedLive("aborts a transaction that watches an absent key, which may have existed", () =>
+  it.live("aborts a transaction that watches an absent key, which may have existed", () =>
     Effect.gen(function*() {
       const { connect, node } = yield* serve()
       const client = yield* connect
@@ -47,7 +47,7 @@ describe("a node that catches up by a snapshot", () => {
     }))
 })
 
-it.scopedLive("a node queues the commands of a transaction while a long entry is applied", () =>
+it.live("a node queues the commands of a transaction while a long entry is applied", () =>
   Effect.gen(function*() {
     const { connect, node } = yield* serve()
     const client = yield* connect

@@ -4,7 +4,8 @@
  * counters and its lag depend.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, FastCheck as fc } from "effect"
+import { Effect } from "effect"
+import * as fc from "fast-check"
 import { runs } from "../../Long.js"
 import type { Conversation } from "../conversations/Conversation.js"
 import * as Conversations from "../conversations/Conversation.js"
@@ -76,7 +77,7 @@ const conversation: fc.Arbitrary<Conversation> = fc.record({
 })
 
 describe.skipIf(!RedisPair.isInstalled)("a stream with consumer groups", () => {
-  it.scopedLive(
+  it.live(
     "has the same replies, events and state as in Redis after each request",
     () =>
       Effect.gen(function*() {

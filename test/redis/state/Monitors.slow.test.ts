@@ -21,7 +21,7 @@ const monitored = Effect.gen(function*() {
 })
 
 describe("a monitor", () => {
-  it.scopedLive("sees each request with its database, quoted as by Redis", () =>
+  it.live("sees each request with its database, quoted as by Redis", () =>
     Effect.gen(function*() {
       const { seen } = yield* monitored
       expect(yield* seen(request("SELECT", "3"), request("SET", "a b", "\"\r\n\xff"))).toEqual([
@@ -30,7 +30,7 @@ describe("a monitor", () => {
       ])
     }))
 
-  it.scopedLive("sees no password and no command of administrators", () =>
+  it.live("sees no password and no command of administrators", () =>
     Effect.gen(function*() {
       const { seen } = yield* monitored
       const shown = yield* seen(
@@ -44,14 +44,14 @@ describe("a monitor", () => {
       ])
     }))
 
-  it.scopedLive("sees the beginning of a long value", () =>
+  it.live("sees the beginning of a long value", () =>
     Effect.gen(function*() {
       const { seen } = yield* monitored
       expect(yield* seen(request("SET", "k", "v".repeat(5_000))))
         .toEqual([`0 "SET" "k" "${"v".repeat(4_096)}... (904 more bytes)"`])
     }))
 
-  it.scopedLive("is disconnected if it does not read", () =>
+  it.live("is disconnected if it does not read", () =>
     Effect.gen(function*() {
       const { ask, converse, monitor } = yield* monitored
       monitor.socket.pause()

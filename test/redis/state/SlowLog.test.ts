@@ -42,7 +42,7 @@ const serveAll = Effect.gen(function*() {
 afterEach(() => void vi.restoreAllMocks())
 
 describe("SLOWLOG", () => {
-  it.scopedLive("shows requests of every kind with their arguments and their client", () =>
+  it.live("shows requests of every kind with their arguments and their client", () =>
     Effect.gen(function*() {
       const { client } = yield* serveAll
       yield* ask(client, "CLIENT", "SETNAME", "me")
@@ -60,7 +60,7 @@ describe("SLOWLOG", () => {
       ])
     }))
 
-  it.scopedLive("measures the time until the reply, including replication", () =>
+  it.live("measures the time until the reply, including replication", () =>
     Effect.gen(function*() {
       const { client, node } = yield* serveAll
       node.held = true
@@ -75,7 +75,7 @@ describe("SLOWLOG", () => {
       ])
     }))
 
-  it.scopedLive("measures a slow reply, and the requests that wait for it", () =>
+  it.live("measures a slow reply, and the requests that wait for it", () =>
     Effect.gen(function*() {
       const { client } = yield* serveAll
       let millis = 0
@@ -89,7 +89,7 @@ describe("SLOWLOG", () => {
       ])
     }))
 
-  it.scopedLive("shortens long requests as Redis does", () =>
+  it.live("shortens long requests as Redis does", () =>
     Effect.gen(function*() {
       const { client } = yield* serveAll
       const keys = Array.from({ length: 32 }, (_, at) => `k${at}`)
@@ -102,7 +102,7 @@ describe("SLOWLOG", () => {
       expect(fits!.words).toEqual(["DEL", ...keys.slice(1)])
     }))
 
-  it.scopedLive("shows no password", () =>
+  it.live("shows no password", () =>
     Effect.gen(function*() {
       const { client } = yield* serveAll
       yield* ask(client, "AUTH", "default", "secret")
@@ -113,7 +113,7 @@ describe("SLOWLOG", () => {
       ])
     }))
 
-  it.scopedLive("leaves out rejected requests and transactions", () =>
+  it.live("leaves out rejected requests and transactions", () =>
     Effect.gen(function*() {
       const { client } = yield* serveAll
       yield* ask(client, "PING")
@@ -123,7 +123,7 @@ describe("SLOWLOG", () => {
       expect((yield* latest(client)).map(({ words }) => words)).toEqual([["PING"]])
     }))
 
-  it.scopedLive("keeps a limited number of entries, each with its own id", () =>
+  it.live("keeps a limited number of entries, each with its own id", () =>
     Effect.gen(function*() {
       const { client } = yield* serveAll
       yield* ask(client, "CONFIG", "SET", "slowlog-max-len", "2")
@@ -138,7 +138,7 @@ describe("SLOWLOG", () => {
       expect(new Set(ids).size).toBe(3)
     }))
 
-  it.scopedLive("logs nothing when it is turned off", () =>
+  it.live("logs nothing when it is turned off", () =>
     Effect.gen(function*() {
       const { client } = yield* serveAll
       yield* ask(client, "CONFIG", "SET", "slowlog-log-slower-than", "-1")

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
@@ -7,6 +7,7 @@ import * as Subscriptions from "../../../src/redis/state/Subscriptions.js"
 import type { WriteReply } from "../../../src/wire/RespReply.js"
 import * as RespReply from "../../../src/wire/RespReply.js"
 import { textOf } from "../../wire/ReplyText.js"
+import { itHolds } from "../../Properties.js"
 
 /** A client that has only subscriptions and received messages. */
 const listener = (id: number) => {
@@ -78,7 +79,7 @@ describe("the subscribers of a node", () => {
     what: fc.constantFrom("add" as const, "remove" as const, "leave" as const)
   })
 
-  it.prop(
+  itHolds(
     "are those that have subscribed and not unsubscribed, after any sequence",
     [fc.array(step)],
     ([all]) => {

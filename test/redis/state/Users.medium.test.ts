@@ -7,7 +7,7 @@ import * as Users from "../../../src/redis/state/Users.js"
 const bytes = (text: string) => new TextEncoder().encode(text)
 
 const verify = (users: Users.Users, name: string, password: string, signal?: AbortSignal) =>
-  Effect.async<boolean>((resume) =>
+  Effect.callback<boolean>((resume) =>
     users.verify(name, bytes(password), (isRight) => resume(Effect.succeed(isRight)), signal)
   )
 

@@ -49,7 +49,7 @@ const ENTRANCES: Record<string, Start> = {
     )
     const runtime = RedisServer.layer({ host, ...redis }).pipe(
       Layer.provide(RaftCache.layerMemory),
-      Layer.provide(Logger.replace(Logger.defaultLogger, logger)),
+      Layer.provide(Logger.layer([logger])),
       ManagedRuntime.make
     )
     onTestFinished(() => runtime.dispose())

@@ -1,6 +1,7 @@
 /** Which clients a server with TLS serves, and what the others are told (live/RedisClient.ts). */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, TestClock, TestServices } from "effect"
+import { Effect, TestServices } from "effect"
+import { TestClock } from "effect/testing"
 import { readFileSync } from "node:fs"
 import * as Tls from "node:tls"
 import * as RedisClient from "../../../src/live/RedisClient.js"
@@ -34,7 +35,7 @@ const converse = (where: RedisClient.Address, caFile: string, requests: string) 
   })
 
 describe.runIf(Certificates.hasOpenssl)("a server with TLS", () => {
-  it.scopedLive("tells a client without TLS that the port requires it", () =>
+  it.live("tells a client without TLS that the port requires it", () =>
     Effect.gen(function*() {
       const { converse, node, where } = yield* serve({ tls: (yield* certificates).server })
       assert.match(yield* converse(request("SET", "a", "1")), /^-ERR this port requires TLS.*\r\n$/)
@@ -42,21 +43,21 @@ describe.runIf(Certificates.hasOpenssl)("a server with TLS", () => {
       assert.isEmpty(node.calls)
     }))
 
-  it.scopedLive("answers only the first few requests of such a client", () =>
+  it.live("answers only the first few requests of such a client", () =>
     Effect.gen(function*() {
       const { converse } = yield* serve({ tls: (yield* certificates).server })
       const replies = yield* converse(request("PING").repeat(1000))
       assert.lengthOf(replies.match(/^-ERR/gm) ?? [], ClearClients.REQUESTS_LIMIT)
     }))
 
-  it.scopedLive("serves both kinds of clients in the mode optional", () =>
+  it.live("serves both kinds of clients in the mode optional", () =>
     Effect.gen(function*() {
       const { caFile, server } = yield* certificates
       const { where } = yield* serve({ tls: { ...server, mode: "optional" } })
       assert.deepStrictEqual([yield* ping(where), yield* ping(where, { caFile })], ["PONG", "PONG"])
     }))
 
-  it.scopedLive.each<readonly [ServerTls["authClients"], ReadonlyArray<string>]>([
+  it.live.each<readonly [ServerTls["authClients"], ReadonlyArray<string>]>([
     [undefined, ["trusted"]],
     ["yes", ["trusted"]],
     ["optional", ["trusted", "none"]],
@@ -72,7 +73,7 @@ describe.runIf(Certificates.hasOpenssl)("a server with TLS", () => {
       }
     }))
 
-  it.scopedLive("answers a long pipeline with large values, though the client has closed its side", () =>
+  it.live("answers a long pipeline with large values, though the client has closed its side", () =>
     Effect.gen(function*() {
       const { caFile, server } = yield* certificates
       const { where } = yield* serve({ tls: server })
@@ -82,7 +83,7 @@ describe.runIf(Certificates.hasOpenssl)("a server with TLS", () => {
       assert.isTrue((yield* converse(where, caFile, requests)) === expected)
     }))
 
-  it.scopedLive("tells a client that there is no room for it", () =>
+  it.live("tells a client that there is no room for it", () =>
     Effect.gen(function*() {
       const { caFile, server } = yield* certificates
       const { where } = yield* serve({ tls: server, connectionsLimit: 0 })
@@ -91,7 +92,7 @@ describe.runIf(Certificates.hasOpenssl)("a server with TLS", () => {
 })
 
 describe.runIf(Certificates.hasOpenssl)("a client with TLS", () => {
-  it.scopedLive("sends nothing to a server that it cannot verify, and says why", () =>
+  it.live("sends nothing to a server that it cannot verify, and says why", () =>
     Effect.gen(function*() {
       const { caFile, issue, other, server } = yield* certificates
       const cases: ReadonlyArray<readonly [Certificates.Pair, Files, RegExp]> = [
@@ -111,13 +112,13 @@ describe.runIf(Certificates.hasOpenssl)("a client with TLS", () => {
       }
     }))
 
-  it.scopedLive("suggests redis:// if the server answers without TLS", () =>
+  it.live("suggests redis:// if the server answers without TLS", () =>
     Effect.gen(function*() {
       const { where } = yield* serve({ connectionsLimit: 0 })
       assert.match(yield* ping(where, {}), /has failed .* write the address as redis:/)
     }))
 
-  it.scoped("suggests redis:// if the server does not answer the handshake", () =>
+  it.effect("suggests redis:// if the server does not answer the handshake", () =>
     Effect.gen(function*() {
       const { where } = yield* TestServices.provideLive(serve())
       const time = Effect.forever(TestClock.adjust(RedisClient.REPLY_LIMIT_MILLIS))

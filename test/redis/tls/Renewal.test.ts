@@ -1,6 +1,7 @@
 /** What a server does with a certificate that is not yet valid. */
 import { afterEach, assert, describe, it, vi } from "@effect/vitest"
-import { Effect, Logger, TestClock } from "effect"
+import { Effect, Logger } from "effect"
+import { TestClock } from "effect/testing"
 import { X509Certificate } from "node:crypto"
 import { readFileSync, renameSync, writeFileSync } from "node:fs"
 import * as SystemTime from "../../../src/live/SystemTime.js"
@@ -38,10 +39,7 @@ const start = (fromDay: number, toDay: number) =>
     }
     replace(fromDay, toDay)
     const lines: Array<string> = []
-    const logged = Logger.replace(
-      Logger.defaultLogger,
-      Logger.make(({ logLevel, message }) => lines.push(`${logLevel.label} ${String(message)}`))
-    )
+    const logged = Logger.layer([Logger.make(({ logLevel, message }) => lines.push(`${logLevel.label} ${String(message)}`))])
     const tls = (yield* Effect.provide(ClientTls.make({ certFile, keyFile }), logged))!
     const listener = { setSecureContext: () => {} } as unknown as Transport.Listener
     yield* Effect.forkScoped(Effect.provide(tls.follow(listener), logged))
@@ -63,7 +61,7 @@ const WARNING = /^WARN the TLS certificate in .* is not valid before 2030-01-06T
 afterEach(() => void vi.restoreAllMocks())
 
 describe.runIf(Certificates.hasOpenssl)("a certificate that is not yet valid", () => {
-  it.scoped.each([[5, -1], [-1, 5]] as const)(
+  it.effect.each([[5, -1], [-1, 5]] as const)(
     "is taken when it and its issuer are valid, from the days %j",
     ([from, issuerFrom]) =>
       Effect.gen(function*() {
@@ -77,7 +75,7 @@ describe.runIf(Certificates.hasOpenssl)("a certificate that is not yet valid", (
       })
   )
 
-  it.scoped("is taken with a warning when the working one expires", () =>
+  it.effect("is taken with a warning when the working one expires", () =>
     Effect.gen(function*() {
       const { nextLine, replace, setDay } = yield* start(-1, 2)
       replace(5, 30)
@@ -87,7 +85,7 @@ describe.runIf(Certificates.hasOpenssl)("a certificate that is not yet valid", (
       assert.match(yield* nextLine, WARNING)
     }))
 
-  it.scoped("is taken with a warning at the start, and in place of another such one", () =>
+  it.effect("is taken with a warning at the start, and in place of another such one", () =>
     Effect.gen(function*() {
       const { nextLine, replace } = yield* start(5, 10)
       assert.match(yield* nextLine, WARNING)

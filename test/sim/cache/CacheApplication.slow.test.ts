@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/contract/Command.js"
 import type * as Key from "../../../src/contract/Key.js"
@@ -14,6 +14,7 @@ import * as Chooser from "../../../src/sim/engine/Chooser.js"
 import { EPOCH_MILLIS } from "../../../src/sim/engine/SimClock.js"
 import { command } from "../../kv/arbitraries.js"
 import { runs } from "../../Long.js"
+import { itHolds } from "../../Properties.js"
 
 const drawFrom = (seed: number): Draw => {
   const strategy = Chooser.random(seed)
@@ -71,7 +72,7 @@ const looks = [
 const value = Latin1.encode("v17")
 
 describe("the model of the cache", () => {
-  it.prop("returns the same replies and notifications as the store", [
+  itHolds("returns the same replies and notifications as the store", [
     fc.array(
       fc.oneof(
         { weight: 9, arbitrary: command().map(Command.encode) },
@@ -92,7 +93,7 @@ describe("the model of the cache", () => {
     })
   }, { fastCheck: { numRuns: 300 } })
 
-  it.prop(
+  itHolds(
     "returns the same as the store for client requests, with expirations, little memory and " +
       "after a snapshot",
     [fc.integer(), fc.constantFrom(FeatureLevel.FIRST, FeatureLevel.NEWEST)],
@@ -158,7 +159,7 @@ describe("the model of the cache", () => {
     })
   })
 
-  it.prop("has equal digests exactly for equal contents", [
+  itHolds("has equal digests exactly for equal contents", [
     fc.array(command(), { maxLength: 20 }),
     fc.array(command(), { maxLength: 20 })
   ], ([some, others]) => {
@@ -216,7 +217,7 @@ describe("the store", () => {
 })
 
 describe("the requests of simulated clients", () => {
-  it.prop("are valid commands, and nine of ten writes are unique", [fc.integer()], ([seed]) => {
+  itHolds("are valid commands, and nine of ten writes are unique", [fc.integer()], ([seed]) => {
     const writes = new Set<string>()
     let count = 0
     for (const request of requests(seed, 1_000)) {
@@ -230,7 +231,7 @@ describe("the requests of simulated clients", () => {
     assert.isAbove(writes.size / count, 0.9)
   }, { fastCheck: { numRuns: runs(30) } })
 
-  it.prop("are the same for the same random choices", [fc.integer()], ([seed]) => {
+  itHolds("are the same for the same random choices", [fc.integer()], ([seed]) => {
     assert.deepStrictEqual(requests(seed, 50), requests(seed, 50))
   }, { fastCheck: { numRuns: 10 } })
 

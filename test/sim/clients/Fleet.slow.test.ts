@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import { application } from "../../../src/sim/clients/ClientsApplication.js"
 import * as Replay from "../../../src/sim/report/Replay.js"
 import * as Simulation from "../../../src/sim/Simulation.js"
@@ -16,7 +16,7 @@ describe("a run of the application clients", () => {
   })
 
   it("is repeated by its replay file", () => {
-    const { decisions, scenario } = Either.getOrThrow(Replay.decode(Replay.encode(report)))
+    const { decisions, scenario } = Result.getOrThrow(Replay.decode(Replay.encode(report)))
     assert.strictEqual(Simulation.run(scenario, { decisions }).traceHash, report.traceHash)
   })
 })

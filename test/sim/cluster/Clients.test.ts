@@ -71,7 +71,7 @@ class Stage {
   /** The term in which each node considers itself the leader, if any. */
   readonly leads: Array<number | undefined> = []
 
-  #node(node: number, answersAtOnce: boolean): Node["Type"] {
+  #node(node: number, answersAtOnce: boolean): Node["Service"] {
     const ask = (write: Uint8Array | undefined, answer: Received["answer"]): void => {
       this.received.push({ node, atMicros: this.world.nowMicros, write, answer })
       if (answersAtOnce) answer(done(1))

@@ -3,8 +3,7 @@
  * times, as by a node that restarts.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Layer, Scope } from "effect"
-import { Effect } from "effect"
+import { Effect, type Layer, type Scope } from "effect"
 import type { DiskError } from "../../../src/service/Disk.js"
 import { Disk } from "../../../src/service/Disk.js"
 
@@ -16,7 +15,7 @@ const sorted = (files: ReadonlyArray<string>): ReadonlyArray<string> => [...file
 
 export const contract = (name: string, source: DiskSource): void => {
   const spec = (title: string, run: Effect.Effect<void, DiskError, Disk>) =>
-    it.scoped(title, () => Effect.flatMap(source, (layer) => Effect.provide(run, layer)))
+    it.effect(title, () => Effect.flatMap(source, (layer) => Effect.provide(run, layer)))
 
   const fails = (reason: DiskError["reason"], run: Effect.Effect<unknown, DiskError, Disk>) =>
     run.pipe(
@@ -53,7 +52,7 @@ export const contract = (name: string, source: DiskSource): void => {
       Effect.gen(function*() {
         const disk = yield* Disk
         const add = (file: string, content: Uint8Array) =>
-          Effect.async<void, DiskError>((resume) =>
+          Effect.callback<void, DiskError>((resume) =>
             disk.appendAndSync(file, content, (error) => resume(error ?? Effect.void))
           )
         yield* disk.append("a", bytes(1))
@@ -176,7 +175,7 @@ export const contract = (name: string, source: DiskSource): void => {
       })
     )
 
-    it.scoped("keeps its files when it is opened again", () =>
+    it.effect("keeps its files when it is opened again", () =>
       Effect.gen(function*() {
         const layer = yield* source
         yield* Effect.provide(Effect.flatMap(Disk, (disk) => disk.append("a", bytes(1))), layer)

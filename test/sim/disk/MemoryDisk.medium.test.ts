@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Either, Option } from "effect"
+import { Effect, Option, Result } from "effect"
 import type { DiskError } from "../../../src/service/Disk.js"
 import { Disk } from "../../../src/service/Disk.js"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
@@ -11,7 +11,7 @@ const bytes = (...values: ReadonlyArray<number>): Uint8Array => Uint8Array.from(
 
 const run = <A>(
   self: MemoryDisk.MemoryDisk,
-  use: (disk: Disk["Type"]) => Effect.Effect<A, DiskError>
+  use: (disk: Disk["Service"]) => Effect.Effect<A, DiskError>
 ): A => Effect.runSync(Effect.provide(Effect.flatMap(Disk, use), MemoryDisk.layer(self)))
 
 const append = (self: MemoryDisk.MemoryDisk, file: string, ...values: ReadonlyArray<number>) =>
@@ -143,8 +143,8 @@ describe("a disk in memory", () => {
     const self = withFile()
     MemoryDisk.failNext(self, "append", "NoSpace")
     sync(self, "a")
-    const failed = run(self, (disk) => Effect.either(disk.append("a", bytes(4))))
-    assert.deepInclude(Either.getLeft(failed).pipe(Option.getOrThrow), {
+    const failed = run(self, (disk) => Effect.result(disk.append("a", bytes(4))))
+    assert.deepInclude(Result.getFailure(failed).pipe(Option.getOrThrow), {
       operation: "append",
       file: "a",
       reason: "NoSpace"

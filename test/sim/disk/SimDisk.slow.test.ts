@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, FastCheck as fc, Layer } from "effect"
+import { Clock, Context, Effect, Exit, Layer } from "effect"
+import * as fc from "fast-check"
 import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.js"
 import * as Entry from "../../../src/raft/Entry.js"
 import type { DiskError } from "../../../src/service/Disk.js"
@@ -63,15 +64,15 @@ class Bench {
     this.value((disk) => disk.syncDirectory)
   }
 
-  use<A>(use: (disk: Disk["Type"]) => Effect.Effect<A, DiskError>): Effect.Effect<A, DiskError> {
+  use<A>(use: (disk: Disk["Service"]) => Effect.Effect<A, DiskError>): Effect.Effect<A, DiskError> {
     return Effect.flatMap(Disk, use).pipe(Effect.provide(this.self.layer()))
   }
 
-  value<A>(use: (disk: Disk["Type"]) => Effect.Effect<A, DiskError>): A {
+  value<A>(use: (disk: Disk["Service"]) => Effect.Effect<A, DiskError>): A {
     return Scenarios.value(this.world, this.use(use))
   }
 
-  reasonOf(use: (disk: Disk["Type"]) => Effect.Effect<void, DiskError>): DiskError["reason"] {
+  reasonOf(use: (disk: Disk["Service"]) => Effect.Effect<void, DiskError>): DiskError["reason"] {
     return Scenarios.failure(this.world, this.use(use)).reason
   }
 
@@ -111,7 +112,7 @@ describe("reads of a simulated disk", () => {
     const fiber = Scenarios.fork(bench.world, bench.use((disk) => disk.read("a")))
     bench.world.tasks.run(() =>
       Effect.runFork(
-        bench.use((disk) => Effect.zipRight(disk.append("a", bytes(3)), disk.remove("a")))
+        bench.use((disk) => Effect.andThen(disk.append("a", bytes(3)), disk.remove("a")))
       )
     )
     Scenarios.settle(bench.world)
@@ -229,7 +230,7 @@ describe("a power failure", () => {
 
   it("discards a file whose directory entry was not synced, even if its contents were", () => {
     const bench = new Bench()
-    bench.value((disk) => Effect.zipRight(disk.append("b", bytes(1)), disk.sync("b")))
+    bench.value((disk) => Effect.andThen(disk.append("b", bytes(1)), disk.sync("b")))
     bench.self.cutPower()
     assert.deepStrictEqual(bench.value((disk) => disk.list), ["a"])
   })
@@ -441,7 +442,7 @@ const openStorage = (world: World, disk: Layer.Layer<Disk>) =>
       }),
       disk
     )
-  ).pipe(Effect.withClock(new SimClock(world.timeline, 0, STEADY).service))
+  ).pipe(Effect.provideService(Clock.Clock, new SimClock(world.timeline, 0, STEADY).service))
 
 const STEADY = { skewMillis: 0, driftPartsPerMillion: 0 }
 
@@ -454,13 +455,13 @@ const written = (sizes: ReadonlyArray<number>, seed: number) => {
   let last = { file: "", at: 0 }
   const watched = Layer.flatMap(self.layer(), (context) => {
     const disk = Context.get(context, Disk)
-    const append: Disk["Type"]["append"] = (file, content) =>
+    const append: Disk["Service"]["append"] = (file, content) =>
       disk.read(file).pipe(
         Effect.orElseSucceed(() => bytes()),
         Effect.map(({ length }) => {
           last = { file, at: length }
         }),
-        Effect.zipRight(disk.append(file, content))
+        Effect.andThen(disk.append(file, content))
       )
     return DiskLayer.make({ ...disk, append })
   })

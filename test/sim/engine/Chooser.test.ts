@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Chooser from "../../../src/sim/engine/Chooser.js"
 import type { Stream } from "../../../src/sim/engine/DecisionLog.js"
 import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"

@@ -12,7 +12,7 @@ const { roots } = GlobalValue.globalValue(
 describe("Effect's set of fibers without a parent", () => {
   it("is used by this version of Effect", () => {
     const before = roots.size
-    const fiber = Effect.runFork(Effect.async<void>(() => {}))
+    const fiber = Effect.runFork(Effect.callback<void>(() => {}))
     assert.strictEqual(roots.size, before + 1)
     Effect.runSync(Fiber.interruptFork(fiber))
   })
@@ -28,7 +28,7 @@ describe("Effect's set of fibers without a parent", () => {
   })
 
   it("keeps the fibers of other code", () => {
-    const fiber = Effect.runFork(Effect.async<void>(() => {}))
+    const fiber = Effect.runFork(Effect.callback<void>(() => {}))
     Simulation.run(Scenarios.scenario({ safetyMicros: 600_000 }))
     assert.isTrue(roots.has(fiber))
     Effect.runSync(Fiber.interruptFork(fiber))

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { CHECKPOINT_EVENTS, Recorder } from "../../../src/sim/engine/Recorder.js"
 
 const word = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 })

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, FastCheck as fc, Fiber } from "effect"
+import { Clock, Duration, Effect, Fiber } from "effect"
+import * as fc from "fast-check"
 import { SimClock } from "../../../src/sim/engine/SimClock.js"
 import type { World } from "../../../src/sim/engine/World.js"
 import * as Scenarios from "../Scenarios.js"
@@ -10,7 +11,7 @@ const clockOf = (world: World, skewMillis = 0, driftPartsPerMillion = 0): SimClo
 const NEW_YEAR_MILLIS = Date.parse("2026-01-01T00:00:00Z")
 
 const monotonicMicros = (clock: SimClock): number =>
-  Number(clock.service.unsafeCurrentTimeNanos() / 1_000n)
+  Number(clock.service.currentTimeNanosUnsafe() / 1_000n)
 
 const drift = fc.integer({ min: -100_000, max: 100_000 })
 
@@ -20,16 +21,16 @@ const instant = fc.nat(3_600_000_000)
 describe("a simulated clock", () => {
   it("begins in January 2026, so that times are large numbers", () => {
     const clock = clockOf(Scenarios.world())
-    assert.strictEqual(clock.service.unsafeCurrentTimeMillis(), NEW_YEAR_MILLIS)
-    assert.strictEqual(clock.service.unsafeCurrentTimeNanos(), 0n)
+    assert.strictEqual(clock.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS)
+    assert.strictEqual(clock.service.currentTimeNanosUnsafe(), 0n)
   })
 
   it("returns simulated time in milliseconds and nanoseconds", () => {
     const world = Scenarios.world()
     const clock = clockOf(world)
     Scenarios.advanceTo(world, 1_234_567)
-    assert.strictEqual(clock.service.unsafeCurrentTimeMillis(), NEW_YEAR_MILLIS + 1_234)
-    assert.strictEqual(clock.service.unsafeCurrentTimeNanos(), 1_234_567_000n)
+    assert.strictEqual(clock.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 1_234)
+    assert.strictEqual(clock.service.currentTimeNanosUnsafe(), 1_234_567_000n)
     const both = Effect.all([clock.service.currentTimeMillis, clock.service.currentTimeNanos])
     assert.deepStrictEqual(Scenarios.value(world, both), [NEW_YEAR_MILLIS + 1_234, 1_234_567_000n])
   })
@@ -38,20 +39,20 @@ describe("a simulated clock", () => {
     const world = Scenarios.world()
     const [late, early] = [clockOf(world, -7_000), clockOf(world, 7_000)]
     Scenarios.advanceTo(world, 5_000)
-    assert.strictEqual(late.service.unsafeCurrentTimeMillis(), NEW_YEAR_MILLIS - 6_995)
-    assert.strictEqual(early.service.unsafeCurrentTimeMillis(), NEW_YEAR_MILLIS + 7_005)
-    assert.strictEqual(late.service.unsafeCurrentTimeNanos(), 5_000_000n)
-    assert.strictEqual(early.service.unsafeCurrentTimeNanos(), 5_000_000n)
+    assert.strictEqual(late.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS - 6_995)
+    assert.strictEqual(early.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 7_005)
+    assert.strictEqual(late.service.currentTimeNanosUnsafe(), 5_000_000n)
+    assert.strictEqual(early.service.currentTimeNanosUnsafe(), 5_000_000n)
   })
 
   it("applies its drift to both clocks", () => {
     const world = Scenarios.world()
     const [fast, slow] = [clockOf(world, 0, 100_000), clockOf(world, 0, -100_000)]
     Scenarios.advanceTo(world, 1_000_000)
-    assert.strictEqual(fast.service.unsafeCurrentTimeNanos(), 1_100_000_000n)
-    assert.strictEqual(slow.service.unsafeCurrentTimeNanos(), 900_000_000n)
-    assert.strictEqual(fast.service.unsafeCurrentTimeMillis(), NEW_YEAR_MILLIS + 1_100)
-    assert.strictEqual(slow.service.unsafeCurrentTimeMillis(), NEW_YEAR_MILLIS + 900)
+    assert.strictEqual(fast.service.currentTimeNanosUnsafe(), 1_100_000_000n)
+    assert.strictEqual(slow.service.currentTimeNanosUnsafe(), 900_000_000n)
+    assert.strictEqual(fast.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 1_100)
+    assert.strictEqual(slow.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 900)
   })
 
   it("never goes back because of its drift", () => {
@@ -74,8 +75,8 @@ describe("a simulated clock", () => {
     Scenarios.advanceTo(world, 3_000)
     clock.jump(-60_000)
     clock.jump(1_000)
-    assert.strictEqual(clock.service.unsafeCurrentTimeMillis(), NEW_YEAR_MILLIS + 13 - 59_000)
-    assert.strictEqual(clock.service.unsafeCurrentTimeNanos(), 3_000_000n)
+    assert.strictEqual(clock.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 13 - 59_000)
+    assert.strictEqual(clock.service.currentTimeNanosUnsafe(), 3_000_000n)
   })
 })
 
@@ -86,7 +87,7 @@ describe("a sleeping fiber", () => {
       const clock = clockOf(world, 0, parts)
       Scenarios.advanceTo(world, atMicros)
       const before = monotonicMicros(clock)
-      Scenarios.value(world, Effect.sleep(millis).pipe(Effect.withClock(clock.service)))
+      Scenarios.value(world, Effect.sleep(millis).pipe(Effect.provideService(Clock.Clock, clock.service)))
       const slept = monotonicMicros(clock) - before
       assert.isAtLeast(slept, 1_000 * millis)
       assert.isAtMost(slept, 1_000 * millis + 4)
@@ -119,7 +120,7 @@ describe("a sleeping fiber", () => {
     const { service } = clockOf(world)
     const woken: Array<string> = []
     const sleeper = (name: string, millis: number) =>
-      Effect.zipRight(service.sleep(Duration.millis(millis)), Effect.sync(() => woken.push(name)))
+      Effect.andThen(service.sleep(Duration.millis(millis)), Effect.sync(() => woken.push(name)))
     Scenarios.fork(world, sleeper("long", 20))
     Scenarios.fork(world, sleeper("short", 10))
     Scenarios.settle(world)

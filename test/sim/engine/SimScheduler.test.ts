@@ -11,7 +11,7 @@ const make = (strategy = Chooser.fifo) => {
 }
 
 const fork = <A>(scheduler: SimScheduler, effect: Effect.Effect<A>) =>
-  Runtime.runFork(Runtime.defaultRuntime)(effect, { scheduler, immediate: false })
+  Effect.runForkWith(Runtime.defaultRuntime)(effect, { scheduler, immediate: false })
 
 const nothing = (): void => {}
 
@@ -19,7 +19,7 @@ const nothing = (): void => {}
 const saying = (name: string, times: number, log: Array<string>): Effect.Effect<void> =>
   Effect.forEach(
     Array.from({ length: times }),
-    () => Effect.zipRight(Effect.sync(() => void log.push(name)), Effect.yieldNow()),
+    () => Effect.andThen(Effect.sync(() => void log.push(name)), Effect.yieldNow),
     { discard: true }
   )
 
@@ -67,7 +67,7 @@ describe("a simulated scheduler", () => {
     const log: Array<string> = []
     let wake: (effect: Effect.Effect<void>) => void = nothing
     const waiting = Effect.ensuring(
-      Effect.async<void>((resume) => {
+      Effect.callback<void>((resume) => {
         wake = resume
       }),
       Effect.sync(() => void log.push("finalizer"))
@@ -104,7 +104,7 @@ describe("a simulated scheduler", () => {
     tasks.run(() =>
       void fork(
         scheduler,
-        Effect.async<void>((resume) => {
+        Effect.callback<void>((resume) => {
           wake = resume
         })
       )

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as FeatureLevel from "../../../src/raft/FeatureLevel.js"
 import type { TraceEvent } from "../../../src/sim/engine/Trace.js"
 import * as FaultText from "../../../src/sim/faults/FaultText.js"

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import type { Application } from "../../../src/sim/Application.js"
 import { byName } from "../../../src/sim/Applications.js"
 import * as Swarm from "../../../src/sim/faults/Swarm.js"
@@ -44,5 +44,5 @@ it.each([
   ["the first window of admission", { bounds: { firstWindowBytes: 2_000 } }]
 ])("a replay file keeps %s", (_, changes) => {
   const text = Replay.encode(Simulation.run(Scenarios.scenario({ nodes: 1, ...changes })))
-  expect(Either.getOrThrow(Replay.decode(text)).scenario).toMatchObject(changes)
+  expect(Result.getOrThrow(Replay.decode(text)).scenario).toMatchObject(changes)
 })

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Queue, TestClock } from "effect"
+import { Effect, Queue } from "effect"
+import { TestClock } from "effect/testing"
 import * as MemoryNetwork from "../../../src/sim/network/MemoryNetwork.js"
 import { contract, join } from "../../service/NetworkContract.js"
 
@@ -43,7 +44,7 @@ const tenMillis = { delayMinMillis: 10, delayMaxMillis: 10 }
 const inOrder = Array.from({ length: 100 }, (_, at) => at)
 
 describe.concurrent("the network in memory", () => {
-  it.scoped("delivers a payload after its delay", () =>
+  it.effect("delivers a payload after its delay", () =>
     Effect.gen(function*() {
       const { n1, n2 } = yield* three({ seed: 1, faults: tenMillis })
       n1.send("n2", Uint8Array.of(1))
@@ -98,7 +99,7 @@ describe.concurrent("the network in memory", () => {
       assert.notDeepEqual(yield* history({ seed: 8, faults }), first)
     }))
 
-  it.scoped("can cut a link in one direction", () =>
+  it.effect("can cut a link in one direction", () =>
     Effect.gen(function*() {
       const { hub, n1, n2 } = yield* three({ seed: 1 })
       hub.cut("n1", "n2")
@@ -109,7 +110,7 @@ describe.concurrent("the network in memory", () => {
       assert.deepStrictEqual(yield* arrived(n1), [2])
     }))
 
-  it.scoped("loses payloads that are sent or in transit on a cut link", () =>
+  it.effect("loses payloads that are sent or in transit on a cut link", () =>
     Effect.gen(function*() {
       const { hub, n1, n2 } = yield* three({ seed: 1, faults: tenMillis })
       n1.send("n2", Uint8Array.of(1))
@@ -123,7 +124,7 @@ describe.concurrent("the network in memory", () => {
       assert.deepStrictEqual(yield* arrived(n2), [3])
     }))
 
-  it.scoped("can be partitioned and healed", () =>
+  it.effect("can be partitioned and healed", () =>
     Effect.gen(function*() {
       const { hub, n1, n2, n3 } = yield* three({ seed: 1 })
       const all = [n1, n2, n3]
@@ -147,7 +148,7 @@ describe.concurrent("the network in memory", () => {
       assert.deepStrictEqual(yield* Effect.forEach(all, arrived), [[2, 3], [1, 3], [1, 2]])
     }))
 
-  it.scoped("does not report the departure of a node to isolated ones", () =>
+  it.effect("does not report the departure of a node to isolated ones", () =>
     Effect.gen(function*() {
       const { hub, n1, n2, n3 } = yield* three({ seed: 1 })
       hub.isolate("n3")

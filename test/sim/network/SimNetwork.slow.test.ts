@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, FastCheck as fc, Layer, Scope } from "effect"
+import { Context, Effect, Exit, Layer, Scope } from "effect"
+import * as fc from "fast-check"
 import * as Configurations from "../../../src/raft/Configuration.js"
 import { Network } from "../../../src/service/Network.js"
 import type { KnownPeers } from "../../../src/service/Storage.js"
@@ -75,7 +76,7 @@ const advancing = (world: World, network: SimNetwork, node: number): Layer.Layer
     const soon = (): void => queueMicrotask(() => Scenarios.settle(world))
     return Context.make(Network, {
       run: (receiver, self) =>
-        Effect.zipRight(Effect.addFinalizer(() => Effect.sync(soon)), run(receiver, self)),
+        Effect.andThen(Effect.addFinalizer(() => Effect.sync(soon)), run(receiver, self)),
       setPeers,
       disconnect,
       send: (to, payload) => {
@@ -145,7 +146,7 @@ class Bench {
         unreachable.push([peer, this.world.nowMicros])
       }
     }
-    Effect.runSync(Scope.extend(run(receiver, self), scope))
+    Effect.runSync(Scope.provide(run(receiver, self), scope))
     return {
       send: (to, ...bytes) => send(nodeId(to), Uint8Array.from(bytes)),
       received,
@@ -221,7 +222,7 @@ describe("the simulated network", () => {
       refused: () => {},
       unreachable: () => {}
     }
-    Effect.runSync(Scope.extend(run(receiver, self), Effect.runSync(Scope.make())))
+    Effect.runSync(Scope.provide(run(receiver, self), Effect.runSync(Scope.make())))
     bench.sendAll(7)
     payloads[0]![0] = 9
     assert.deepStrictEqual(payloads.map(([byte]) => byte), [9, 7])

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Integer } from "../../../src/base/bytes/Integer.js"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Command from "../../../src/contract/Command.js"
@@ -10,6 +10,7 @@ import * as Chooser from "../../../src/sim/engine/Chooser.js"
 import type { Applied, Call, History } from "../../../src/sim/oracles/History.js"
 import * as HistoryChecker from "../../../src/sim/oracles/HistoryChecker.js"
 import { runs } from "../../Long.js"
+import { itHolds } from "../../Properties.js"
 
 const bytesOf = (...words: ReadonlyArray<string>): Uint8Array =>
   Command.encodeCall(Command.words(...words))
@@ -444,11 +445,11 @@ const without = <A>(all: ReadonlyArray<A>, one: A): ReadonlyArray<A> =>
   all.filter((other) => other !== one)
 
 describe("the history checker", () => {
-  it.prop("accepts every linearizable history", [histories], ([history]) => {
+  itHolds("accepts every linearizable history", [histories], ([history]) => {
     assert.isUndefined(HistoryChecker.check(history, application))
   }, { fastCheck: { numRuns: runs(200) } })
 
-  it.prop("reports an impossible reply", [...falsifiable], ([history, number]) => {
+  itHolds("reports an impossible reply", [...falsifiable], ([history, number]) => {
     const one = choose(history.calls.filter(({ outcome }) => outcome === "done"), number)
     const calls = history.calls.map((other) =>
       other === one ? { ...one, answer: bulk("impossible") } : other
@@ -456,7 +457,7 @@ describe("the history checker", () => {
     assert.strictEqual(oracleOf({ ...history, calls }), "right-answers")
   })
 
-  it.prop(
+  itHolds(
     "reports an acknowledged write that is missing",
     [...falsifiable],
     ([history, number]) => {
@@ -466,7 +467,7 @@ describe("the history checker", () => {
     }
   )
 
-  it.prop("reports a command that was applied twice", [...falsifiable], ([history, number]) => {
+  itHolds("reports a command that was applied twice", [...falsifiable], ([history, number]) => {
     const own = history.applied.filter((one) =>
       isOwn(history, { kind: "write", bytes: one.command })
     )
@@ -476,7 +477,7 @@ describe("the history checker", () => {
     assert.strictEqual(oracleOf({ ...history, applied: log }), "exactly-once")
   })
 
-  it.prop("reports an acknowledged write that was swapped with the next one", [...falsifiable], ([
+  itHolds("reports an acknowledged write that was swapped with the next one", [...falsifiable], ([
     history,
     number
   ]) => {
@@ -503,7 +504,7 @@ describe("the history checker", () => {
     assert.strictEqual(oracleOf({ ...history, applied: disordered }), "log-order")
   })
 
-  it.prop("reports a refused write that took effect", [...falsifiable], ([history, number]) => {
+  itHolds("reports a refused write that took effect", [...falsifiable], ([history, number]) => {
     const one = choose(
       doneWrites(history).filter(({ request }) => isOwn(history, request)),
       number
@@ -513,7 +514,7 @@ describe("the history checker", () => {
     assert.strictEqual(oracleOf({ ...history, calls }), "exactly-once")
   })
 
-  it.prop(
+  itHolds(
     "reports a read that shows an older state than a completed write",
     [...falsifiable],
     ([history, number]) => {
@@ -531,7 +532,7 @@ describe("the history checker", () => {
     }
   )
 
-  it.prop("gives the same result for the same history", [...falsifiable], ([history, number]) => {
+  itHolds("gives the same result for the same history", [...falsifiable], ([history, number]) => {
     const incomplete = {
       ...history,
       applied: without(history.applied, choose(history.applied, number))

@@ -1,5 +1,5 @@
 import { assert, beforeAll, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { setImmediate } from "node:timers/promises"
 import type { Scenario } from "../../../src/sim/faults/Scenario.js"
 import type { Operation } from "../../../src/sim/oracles/LinearizabilitySearch.js"

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Application } from "../../../src/sim/Application.js"
 import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
 import * as Damage from "../../../src/sim/faults/Damage.js"

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import * as Replay from "../../../src/sim/report/Replay.js"
 import * as Simulation from "../../../src/sim/Simulation.js"
 import { application } from "../../../src/sim/types/TypesApplication.js"
@@ -14,7 +14,7 @@ describe("a run of the application types", () => {
 
   it("is repeated by its replay file, which names the application", () => {
     const text = Replay.encode(report)
-    const { decisions, scenario } = Either.getOrThrow(Replay.decode(text))
+    const { decisions, scenario } = Result.getOrThrow(Replay.decode(text))
     assert.strictEqual(scenario.application, "types")
     assert.strictEqual(Simulation.run(scenario, { decisions }).traceHash, report.traceHash)
   })

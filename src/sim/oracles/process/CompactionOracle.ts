@@ -60,7 +60,7 @@ export class CompactionOracle implements StepOracle {
     this.#holdMillis = limits.tailBytes === Infinity ? 0 : bounds?.holdMillis ?? HOLD_MILLIS
   }
 
-  watch(machine: StateMachine["Type"]): StateMachine["Type"] {
+  watch(machine: StateMachine["Service"]): StateMachine["Service"] {
     const { store } = this.#replica.machine
     if (store === undefined || this.#holdMillis === 0) return machine
     let isRestoring = false

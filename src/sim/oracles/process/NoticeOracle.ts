@@ -24,7 +24,7 @@ export class NoticeOracle implements StepOracle {
     this.#world = world
   }
 
-  watch(network: Network["Type"]): Network["Type"] {
+  watch(network: Network["Service"]): Network["Service"] {
     const noting =
       <A extends Array<unknown>>(tag: Notice["tag"], tell: (peer: NodeId, ...rest: A) => void) =>
       (peer: NodeId, ...rest: A): void => {

@@ -39,7 +39,7 @@ export class PendingWritesOracle implements StepOracle {
     this.#trials = trials
   }
 
-  watch(node: Node["Type"]): Node["Type"] {
+  watch(node: Node["Service"]): Node["Service"] {
     const write: typeof node.write = (command, answer, before, sender, hold) => {
       if (sender !== undefined) this.#senders.add(sender)
       if (sender?.isRedisConnection !== true || this.#trials?.isVerdict(command) === true) {
@@ -58,7 +58,7 @@ export class PendingWritesOracle implements StepOracle {
     return { ...node, write }
   }
 
-  #applied(node: Node["Type"], { isPassed, sender }: Open, orphans: ReadonlyArray<Open>): void {
+  #applied(node: Node["Service"], { isPassed, sender }: Open, orphans: ReadonlyArray<Open>): void {
     for (const orphan of orphans) orphan.isPassed = true
     if (!isPassed || sender.isBulk) return
     const what = "applies a write of a closed connection after a write that came later"

@@ -20,13 +20,13 @@ interface Open {
 export class TimeoutOracle implements StepOracle {
   readonly #world: World
   readonly #open = new Map<Hold, Open>()
-  #node: Node["Type"] | undefined
+  #node: Node["Service"] | undefined
 
   constructor(world: World) {
     this.#world = world
   }
 
-  watch(node: Node["Type"]): Node["Type"] {
+  watch(node: Node["Service"]): Node["Service"] {
     this.#node = node
     return {
       ...node,

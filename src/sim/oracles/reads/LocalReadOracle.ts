@@ -22,7 +22,7 @@ import * as KeyChanges from "./KeyChanges.js"
 
 /** The last tick of a process, and when it was counted by the node's clock. */
 interface LastTick {
-  readonly node: Node["Type"]
+  readonly node: Node["Service"]
   readonly now: number
   readonly atMicros: number
 }
@@ -67,7 +67,7 @@ export class LocalReadOracle {
   }
 
   /** Checks a node that has not applied all committed commands. */
-  #checkWrites(id: string, node: Node["Type"], replica: Replica): void {
+  #checkWrites(id: string, node: Node["Service"], replica: Replica): void {
     const isWrong = (changed: KeyChanges.Changed): boolean => {
       const nowMillis = node.wouldReadNow("local", [changed.key])
       return nowMillis !== undefined && !KeyChanges.hasExpired(replica, changed, nowMillis)
@@ -114,7 +114,7 @@ export class LocalReadOracle {
     )
   }
 
-  #noteTick(number: number, node: Node["Type"]): void {
+  #noteTick(number: number, node: Node["Service"]): void {
     const { now } = node.state()
     const last = this.#lastTicks[number]
     if (last?.node === node && last.now === now) return

@@ -3,7 +3,7 @@
  * few results are here, too, for machines without Redis.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { STEP_BYTES } from "../../../../src/base/Steps.js"
 import { Context } from "../../../../src/kv/lua/Context.js"
 import { libraries } from "../../../../src/kv/lua/library/Libraries.js"

@@ -3,7 +3,7 @@
  * text that shows all results or the error. Redis returns the same text: the programs avoid the
  * order of `pairs`, addresses, the last digits of C's mathematics, and whatever outlasts a script.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 
 /** An expression or statement of Lua. */
 type Code = fc.Arbitrary<string>

@@ -3,7 +3,7 @@
  * ones with Redis.
  */
 import { describe, expect, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Steps from "../../../../src/base/Steps.js"
 import * as Command from "../../../../src/contract/Command.js"
 import * as Levels from "../../../../src/contract/Levels.js"

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either } from "effect"
+import { Result } from "effect"
 import * as FeatureLevel from "../../../../src/raft/FeatureLevel.js"
 import { application as cache } from "../../../../src/sim/cache/CacheApplication.js"
 import type { Fault } from "../../../../src/sim/faults/Scenario.js"
@@ -54,7 +54,7 @@ describe("a simulated follower that reads in the mode local", () => {
 
   it("does the same in a replay", () => {
     const report = Simulation.run(scenario())
-    const replay = Either.getOrThrow(Replay.decode(Replay.encode(report)))
+    const replay = Result.getOrThrow(Replay.decode(Replay.encode(report)))
     assert.deepStrictEqual(replay.scenario.operations, report.scenario.operations)
     const again = Simulation.run(replay.scenario, { decisions: replay.decisions })
     assert.strictEqual(again.traceHash, report.traceHash)

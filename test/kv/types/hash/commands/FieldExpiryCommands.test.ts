@@ -3,7 +3,7 @@
  * have these commands, so they are compared with their documentation, case by case.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import type { Key } from "../../../../../src/contract/Key.js"
 import * as Machine from "../../../../../src/kv/Machine.js"
 import * as Layout from "../../../../../src/kv/memory/Layout.js"
@@ -12,6 +12,7 @@ import type { Hash } from "../../../../../src/kv/types/hash/Hash.js"
 import { runs } from "../../../../Long.js"
 import type { Shown, Step } from "../../Replica.js"
 import { last, Replica } from "../../Replica.js"
+import { itHolds } from "../../../../Properties.js"
 
 /** A time in seconds and in milliseconds. */
 const NOW = 1_000_000
@@ -278,7 +279,7 @@ describe("expired fields", () => {
     `exists ${name}`
   ])
 
-  it.prop("are invisible to every command, whether they were removed or not", [
+  itHolds("are invisible to every command, whether they were removed or not", [
     fc.array(step, { maxLength: 12 })
   ], ([steps]) => {
     const [prompt, late] = [new Replica(), new Replica(Layout.small)]

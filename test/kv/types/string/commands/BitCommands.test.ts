@@ -1,9 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Command from "../../../../../src/contract/Command.js"
 import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
 import * as Machine from "../../../../../src/kv/Machine.js"
 import { Store } from "../../../../../src/kv/store/Store.js"
+import { itHolds } from "../../../../Properties.js"
 
 /** A value of any length and alignment, because the commands process several bytes at once. */
 const value = fc.tuple(fc.uint8Array({ maxLength: 200 }), fc.nat(7)).map(([bytes, offset]) => {
@@ -24,7 +25,7 @@ const bitsOf = (bytes: Uint8Array): ReadonlyArray<number> =>
   [...bytes].flatMap((byte) => Array.from({ length: 8 }, (_, bit) => byte >> (7 - bit) & 1))
 
 describe("bits", () => {
-  it.prop("are counted correctly in any part of a value", [value, fc.nat(1_600), fc.nat()], (
+  itHolds("are counted correctly in any part of a value", [value, fc.nat(1_600), fc.nat()], (
     [bytes, one, other]
   ) => {
     const bits = bitsOf(bytes)
@@ -37,7 +38,7 @@ describe("bits", () => {
     })
   })
 
-  it.prop("are combined with zeros beyond the end of a shorter value", [
+  itHolds("are combined with zeros beyond the end of a shorter value", [
     value,
     value,
     fc.constantFrom("and", "or", "xor")
@@ -56,7 +57,7 @@ describe("bits", () => {
 
   const found = (at: number): EncodedReply.Decoded => ({ _tag: "Integer", value: at })
 
-  it.prop("are found one by one, in any part of a value", [
+  itHolds("are found one by one, in any part of a value", [
     value,
     fc.nat(1_600),
     fc.nat(1_600),

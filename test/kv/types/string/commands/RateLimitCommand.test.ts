@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import * as Command from "../../../../../src/contract/Command.js"
 import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
 import { NOT_UNDERSTOOD } from "../../../../../src/contract/replies/ErrorTexts.js"
 import * as Machine from "../../../../../src/kv/Machine.js"
 import { Store } from "../../../../../src/kv/store/Store.js"
+import { itHolds } from "../../../../Properties.js"
 
 const textOf = (reply: EncodedReply.Decoded): string => {
   if (reply._tag === "List") return reply.items.map(textOf).join(" ")
@@ -76,7 +77,7 @@ describe("RATELIMIT", () => {
   const size = fc.constantFrom(0, 5e-324, 1e-7, 0.3, 1, 1e15, Number.MAX_SAFE_INTEGER)
   const request = fc.tuple(size, size, size, fc.constantFrom("", "-"), fc.boolean(), fc.nat(2))
 
-  it.prop("replies with numbers and sets a TTL, however extreme its arguments are", [
+  itHolds("replies with numbers and sets a TTL, however extreme its arguments are", [
     fc.constantFrom("WINDOW", "BUCKET"),
     fc.array(request, { size: "medium" })
   ], ([algorithm, requests]) => {
