@@ -2,8 +2,7 @@
  * The service `RaftCache`, and the types of its requests. The functions of this folder require
  * nothing but this service, so an effect that calls any number of them has only one requirement.
  */
-import type { Duration, Effect, Either, Option, Scope, Stream } from "effect"
-import { Context } from "effect"
+import { Context, type Duration, type Effect, type Option, type Result, type Scope, type Stream } from "effect"
 import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
 import type { Membership, Removed, Status } from "../node/Node.js"
@@ -15,7 +14,7 @@ export type { CompareAndSet, Entry, Revision, Value } from "../api/Data.js"
 export { node } from "../api/Interfaces.js"
 
 /** A duration of Effect, or a text such as `"5m"`. */
-export type DurationInput = Duration.DurationInput | Options.ShortDuration
+export type DurationInput = Duration.Input | Options.ShortDuration
 
 /** The errors of a write. */
 export type WriteError = Errors.Unavailable | Errors.UnknownOutcome | Errors.Invalid
@@ -44,7 +43,7 @@ export interface MembersChange {
 export interface Types extends Interfaces.Types {
   Effect: Effect.Effect<this["A"], this["E"], this["R"]>
   Stream: Stream.Stream<this["A"], this["E"], this["R"]>
-  Either: Either.Either<this["A"], this["E"]>
+  Either: Result.Result<this["A"], this["E"]>
   Option: Option.Option<this["A"]>
   Duration: Duration.Duration
   DurationInput: DurationInput
@@ -75,4 +74,4 @@ export interface Service extends Interfaces.Service<Types> {}
  * yield* cache.set("greeting", "hello")
  * ```
  */
-export class RaftCache extends Context.Tag("raftcache/RaftCache")<RaftCache, Service>() {}
+export class RaftCache extends Context.Service<RaftCache, Service>()("raftcache/RaftCache") {}

@@ -2,7 +2,7 @@
  * A call that is one request, described as a value. So it is written once, and each API carries all
  * such calls out with one function: `run` for effects, and promise/FastPaths.ts without a fiber.
  */
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import type { Fetch, Fetched } from "../access/Access.js"
 import type { Key } from "../contract/Key.js"
 import type { ReadMode } from "../node/Node.js"
@@ -26,7 +26,7 @@ export interface Request<R, E> {
   begin(
     requests: Requests.Requests,
     reads: ReadMode | undefined,
-    answer: (result: Either.Either<R, E>) => void,
+    answer: (result: Result.Result<R, E>) => void,
     restart: () => void
   ): Pending<E> | undefined
 }
@@ -34,21 +34,21 @@ export interface Request<R, E> {
 export interface Call<A, E> {
   readonly request: Request<unknown, E>
   /** Runs outside the node's turn, because it may call a schema of the application. */
-  finish(reply: unknown): Either.Either<A, E>
+  finish(reply: unknown): Result.Result<A, E>
 }
 
 /** A call, unless its arguments are invalid. */
-export type Checked<A, E> = Either.Either<Call<A, E>, Invalid>
+export type Checked<A, E> = Result.Result<Call<A, E>, Invalid>
 
 /** For a method that needs no request with some arguments, or more than one. */
-export type OrEffect<A, E> = Either.Either<Call<A, E> | Effect.Effect<A, E>, Invalid>
+export type OrEffect<A, E> = Result.Result<Call<A, E> | Effect.Effect<A, E>, Invalid>
 
 export const isCall = <A, E>(found: Call<A, E> | Effect.Effect<A, E>): found is Call<A, E> =>
   "request" in found
 
 export const make = <R, A, E, E2 = never>(
   request: Request<R, E>,
-  finish: (reply: R) => Either.Either<A, E2>
+  finish: (reply: R) => Result.Result<A, E2>
 ): Call<A, E | E2> => ({ request, finish })
 
 /** A class, because the closures of an object would cost as much as a direct read. */
@@ -71,7 +71,7 @@ class Lookup implements Request<Fetched, ReadError> {
   begin(
     requests: Requests.Requests,
     reads: ReadMode | undefined,
-    answer: (result: Either.Either<Fetched, ReadError>) => void
+    answer: (result: Result.Result<Fetched, ReadError>) => void
   ): Pending<ReadError> | undefined {
     return requests.readThen(this.#query, reads, answer, true)
   }
@@ -80,7 +80,7 @@ class Lookup implements Request<Fetched, ReadError> {
 /** Reads keys, after this program's earlier writes of them. */
 export const lookup = <A>(
   keys: ReadonlyArray<Key>,
-  finish: (fetched: Fetched) => Either.Either<A, Invalid>
+  finish: (fetched: Fetched) => Result.Result<A, Invalid>
 ): Call<A, ReadError> => make(new Lookup(keys), finish)
 
 /** Replicates a command. An error reply of the command becomes a failure. */
@@ -95,17 +95,17 @@ export const write = <A>(
       name: () => Traces.nameOfWrite(command),
       begin: (requests, _, answer) => requests.writeThen(command, answer, options)
     },
-    (applied) => Either.right(convert(applied))
+    (applied) => Result.succeed(convert(applied))
   )
 
 /** Converts the result of a call. */
 export const andThen = <A, E, B, E2>(
   self: Checked<A, E>,
-  convert: (result: A) => Either.Either<B, E2>
+  convert: (result: A) => Result.Result<B, E2>
 ): Checked<B, E | E2> =>
-  Either.map(self, ({ finish, request }) => ({
+  Result.map(self, ({ finish, request }) => ({
     request,
-    finish: (reply) => Either.flatMap(finish(reply), convert)
+    finish: (reply) => Result.flatMap(finish(reply), convert)
   }))
 
 /** Sends the request of a call, within the `timeout` of the calling effect. Makes no trace. */
@@ -125,15 +125,15 @@ export const run = <A, E extends Traces.Tagged>(
   checked: OrEffect<A, E>,
   reads?: ReadMode
 ): Effect.Effect<A, E | Invalid> => {
-  if (Either.isLeft(checked)) return Effect.fail(checked.left)
-  if (!isCall(checked.right)) return checked.right
+  if (Result.isFailure(checked)) return Effect.fail(checked.failure)
+  if (!isCall(checked.success)) return checked.success
   const mode = Arguments.reads(reads)
-  if (Either.isLeft(mode)) return Effect.fail(mode.left)
-  const { finish, request } = checked.right
-  return Effect.withFiberRuntime((fiber) => {
-    const direct = request.now?.(requests, mode.right ?? RequestOptions.optionsOf(fiber).reads)
+  if (Result.isFailure(mode)) return Effect.fail(mode.failure)
+  const { finish, request } = checked.success
+  return Effect.withFiber((fiber) => {
+    const direct = request.now?.(requests, mode.success ?? RequestOptions.optionsOf(fiber).reads)
     if (direct !== undefined) return finish(direct)
-    const sent = send(requests, request, mode.right)
+    const sent = send(requests, request, mode.success)
     return Effect.flatMap(Traces.traced(() => request.name(), sent), finish)
   })
 }

@@ -1,6 +1,5 @@
 /** Keys with a common prefix, whose values have a schema and are stored as JSON. */
-import type { Schema } from "effect"
-import { Chunk, Effect, Either, Option, Predicate, Stream } from "effect"
+import { Chunk, Effect, Option, Predicate, Result, type Schema, Stream } from "effect"
 import type * as Interfaces from "../api/Interfaces.js"
 import type * as Options from "../api/Options.js"
 import * as Arguments from "./Arguments.js"
@@ -35,43 +34,43 @@ export interface Collection<A>
   extends Interfaces.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
 {}
 
-const checkPrefix = (prefix: unknown): Either.Either<string, Invalid> =>
-  typeof prefix === "string" ? Either.right(prefix) : Arguments.invalid(
+const checkPrefix = (prefix: unknown): Result.Result<string, Invalid> =>
+  typeof prefix === "string" ? Result.succeed(prefix) : Arguments.invalid(
     `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
   )
 
 const lookUpAll = <A>(
   names: ReadonlyArray<string>,
-  read: (name: string) => (text: Option.Option<string>) => Either.Either<A, Undecodable>
+  read: (name: string) => (text: Option.Option<string>) => Result.Result<A, Undecodable>
 ) =>
   Call.andThen(
     KeyRequests.textsLookup(names),
-    (texts) => Either.all(texts.map((text, at) => read(names[at]!)(text)))
+    (texts) => Result.all(texts.map((text, at) => read(names[at]!)(text)))
   )
 
 /** Checks the arguments of a collection's functions, and converts them to those of the cache's. */
 export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A>) => {
   const options = CallOptions.check(given, CallOptions.collection)
-  const { prefix = "", ttl } = Either.getOrElse(options, (): Partial<typeof given> => ({}))
-  const codec = CollectionCodec.make(schema, Either.getOrElse(options, () => ({})))
+  const { prefix = "", ttl } = Result.getOrElse(options, (): Partial<typeof given> => ({}))
+  const codec = CollectionCodec.make(schema, Result.getOrElse(options, () => ({})))
   // Wrong options fail each request, and not the start of the application.
-  const checked = Either.flatMap(options, ({ prefix }) => checkPrefix(prefix))
+  const checked = Result.flatMap(options, ({ prefix }) => checkPrefix(prefix))
   /** The key in the cache. */
-  const nameOf = (key: string): Either.Either<string, Invalid> =>
-    Either.zipWith(checked, Arguments.name("the key", key), (prefix, key) => prefix + key)
+  const nameOf = (key: string): Result.Result<string, Invalid> =>
+    Result.zipWith(checked, Arguments.name("the key", key), (prefix, key) => prefix + key)
   const encode = (name: string, value: A) =>
-    Either.mapLeft(
+    Result.mapError(
       codec.encode(value),
       (error) =>
         Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)(error)
     )
-  /** Does without `Either.gen`, which would take longer than to encode a small value. */
+  /** Does without `Result.gen`, which would take longer than to encode a small value. */
   const write = (key: string, value: A, given?: WriteOptions) =>
-    Either.flatMap(
-      Either.all([nameOf(key), CallOptions.check(given, CallOptions.write)]),
+    Result.flatMap(
+      Result.all([nameOf(key), CallOptions.check(given, CallOptions.write)]),
       ([name, own]) => {
         const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
-        return Either.map(encode(name, value), (stored) => ({
+        return Result.map(encode(name, value), (stored) => ({
           name,
           options,
           text: stored.text,
@@ -81,11 +80,11 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
     )
   const read = (key: string) => (text: Option.Option<string>) =>
     Option.match(text, {
-      onNone: () => Either.right(Option.none<A>()),
-      onSome: (text) => Either.map(codec.decode(key, text), Option.some)
+      onNone: () => Result.succeed(Option.none<A>()),
+      onSome: (text) => Result.map(codec.decode(key, text), Option.some)
     })
   const getOrSetCall = (key: string, given: Partial<GetOrSet.GetOrSetOptions<A>> | undefined) =>
-    Either.gen(function*() {
+    Result.gen(function*() {
       const name = yield* nameOf(key)
       const own = yield* CallOptions.check(given, CallOptions.getOrSet)
       return yield* GetOrSet.callOf(
@@ -107,9 +106,9 @@ export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A
     ttl,
     write,
     valueLookup: (key: string) =>
-      Call.andThen(Either.flatMap(nameOf(key), KeyRequests.textLookup), read(key)),
+      Call.andThen(Result.flatMap(nameOf(key), KeyRequests.textLookup), read(key)),
     valuesLookup: (keys: Iterable<string>) =>
-      Either.flatMap(
+      Result.flatMap(
         Arguments.keys(keys, nameOf),
         (names) => lookUpAll(names, (name) => read(name.slice(prefix.length)))
       )
@@ -121,21 +120,21 @@ type Converter<A> = ReturnType<typeof makeConverter<A>>
 /** The writes that are one request. */
 export const callsOf = <A>({ nameOf, read, write }: Converter<A>) => ({
   set: (key: string, value: A, given?: WriteOptions) =>
-    Either.flatMap(write(key, value, given), (it) => KeyRequests.set(it.name, it.text, it.options)),
+    Result.flatMap(write(key, value, given), (it) => KeyRequests.set(it.name, it.text, it.options)),
   setIfAbsent: (key: string, value: A, given?: WriteOptions) =>
-    Either.flatMap(
+    Result.flatMap(
       write(key, value, given),
       ({ name, options, text }) => ValueCalls.setIfAbsent(name, text, options)
     ),
   setMany: (entries: Parameters<Collection<A>["setMany"]>[0]) =>
-    Either.flatMap(
+    Result.flatMap(
       Arguments.entries(entries, write),
       (writes) => ValueCalls.setMany(writes.map(({ name, options, text }) => [name, text, options]))
     ),
-  delete: (key: string) => Either.flatMap(nameOf(key), (name) => KeyRequests.remove(name)),
+  delete: (key: string) => Result.flatMap(nameOf(key), (name) => KeyRequests.remove(name)),
   getAndTouch: (key: string, ttl: DurationInput) =>
     Call.andThen(
-      Either.flatMap(nameOf(key), (name) => ValueCalls.getAndTouch(name, ttl)),
+      Result.flatMap(nameOf(key), (name) => ValueCalls.getAndTouch(name, ttl)),
       read(key)
     )
 })
@@ -143,7 +142,7 @@ export const callsOf = <A>({ nameOf, read, write }: Converter<A>) => ({
 const inside = <A>({ nameOf, read, write }: Converter<A>): Collection<A>["in"] => (tx) => ({
   get: (key) => read(key)(tx.get(Arguments.orThrow(nameOf(key)))),
   set: (key, value, given) =>
-    Either.map(write(key, value, given), ({ name, options, text }) => tx.set(name, text, options)),
+    Result.map(write(key, value, given), ({ name, options, text }) => tx.set(name, text, options)),
   delete: (key) => tx.delete(Arguments.orThrow(nameOf(key)))
 })
 
@@ -155,7 +154,7 @@ const changeOf =
     change: (value: A) => A
   ): Modifications.Change<Option.Option<A>, Invalid | Undecodable> =>
   (stored) =>
-    Either.gen(function*() {
+    Result.gen(function*() {
       const entry = yield* KeyRequests.entryOf(name, stored)
       const before = yield* read(key)(Option.map(entry, KeyRequests.textOf))
       if (Option.isNone(before)) return { result: before }
@@ -170,10 +169,10 @@ const changeOf =
     })
 
 export const modifyCall = <A>(converter: Converter<A>, key: string, change: (value: A) => A) =>
-  Either.flatMap(
-    Either.flatMap(Arguments.callback("the change", change), () => converter.nameOf(key)),
+  Result.flatMap(
+    Result.flatMap(Arguments.callback("the change", change), () => converter.nameOf(key)),
     (name) =>
-      Either.map(
+      Result.map(
         Arguments.key(name),
         (checked) => Modifications.call(checked, changeOf(converter, key, name, change))
       )
@@ -206,12 +205,12 @@ const entriesOf = <A>(
 /** Decodes the value of a change, and removes the prefix from its key. */
 const typed =
   <A>(prefix: string, decode: Codec<A>["decode"]) =>
-  (change: Change): Either.Either<Change<A>, Undecodable> => {
-    if (change._tag !== "Set" && change._tag !== "Removed") return Either.right(change)
+  (change: Change): Result.Result<Change<A>, Undecodable> => {
+    if (change._tag !== "Set" && change._tag !== "Removed") return Result.succeed(change)
     const key = change.key.slice(prefix.length)
     return change._tag === "Removed"
-      ? Either.right({ ...change, key })
-      : Either.map(decode(key, KeyRequests.textOf(change)), (value) => ({ ...change, key, value }))
+      ? Result.succeed({ ...change, key })
+      : Result.map(decode(key, KeyRequests.textOf(change)), (value) => ({ ...change, key, value }))
   }
 
 /**
@@ -258,7 +257,7 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
       ),
     setIfAbsent: (key, value, given) => run(calls.setIfAbsent(key, value, given)),
     setMany: (entries, misplaced?: unknown) =>
-      run(Either.flatMap(Arguments.afterEntries(misplaced), () => calls.setMany(entries))),
+      run(Result.flatMap(Arguments.afterEntries(misplaced), () => calls.setMany(entries))),
     delete: (key) =>
       Effect.flatMap(
         nameOf(key),

@@ -3,7 +3,7 @@
  * on, the version precedes the JSON, as in `2;{"name":"Ann"}`. No JSON text begins like that, so a
  * value without such a prefix has version 1.
  */
-import { Either, Schema } from "effect"
+import { Result, Schema } from "effect"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
 import { Undecodable } from "./CacheError.js"
@@ -11,8 +11,8 @@ import type { CollectionOptions, SchemaOf } from "./Collection.js"
 import * as StoredJson from "./StoredJson.js"
 
 export interface Codec<A> {
-  readonly encode: (value: A) => Either.Either<StoredJson.Stored<A>, Invalid>
-  readonly decode: (key: string, text: string) => Either.Either<A, Undecodable>
+  readonly encode: (value: A) => Result.Result<StoredJson.Stored<A>, Invalid>
+  readonly decode: (key: string, text: string) => Result.Result<A, Undecodable>
   /** Whether the text has a lower version than that of the collection. */
   readonly isOlder: (text: string) => boolean
 }
@@ -23,14 +23,14 @@ const FIRST = 1
 const VERSIONED = /^(\d+);([^]*)$/
 
 /** The left side says what is wrong. `Schema.parseJson` takes longer than a small schema itself. */
-const decoderOf = <A>(schema: SchemaOf<A>): (json: string) => Either.Either<A, string> => {
+const decoderOf = <A>(schema: SchemaOf<A>): (json: string) => Result.Result<A, string> => {
   const decode = schema.ast === Schema.Unknown.ast
-    ? (data: unknown) => Either.right(data as A)
-    : Schema.decodeUnknownEither(schema)
+    ? (data: unknown) => Result.succeed(data as A)
+    : Schema.decodeUnknownResult(schema)
   return (json) =>
-    Either.flatMap(
-      Either.try({ try: (): unknown => JSON.parse(json), catch: String }),
-      (data) => Either.mapLeft(decode(data), StoredJson.issuesOf)
+    Result.flatMap(
+      Result.try({ try: (): unknown => JSON.parse(json), catch: String }),
+      (data) => Result.mapError(decode(data), StoredJson.issuesOf)
     )
 }
 
@@ -53,7 +53,7 @@ export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<
   return {
     encode: (value) =>
       Number.isSafeInteger(Number(write)) && write >= 0
-        ? Either.map(
+        ? Result.map(
           encode(value),
           (stored) =>
             mark === "" ? stored : {
@@ -72,9 +72,9 @@ export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<
       if (decode === undefined) {
         const message = `${prefix}${key} was stored with version ${stored} of its schema, which ` +
           "this process does not know"
-        return Either.left(new Undecodable({ key, message }))
+        return Result.fail(new Undecodable({ key, message }))
       }
-      return Either.mapLeft(
+      return Result.mapError(
         decode(versioned?.[2] ?? text),
         (message) =>
           new Undecodable({

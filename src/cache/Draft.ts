@@ -1,5 +1,5 @@
 /** One run of the function of a transaction (Transaction.ts): what it has read, and its writes. */
-import { Duration, Effect, Either, Option } from "effect"
+import { Duration, Effect, Option, Result } from "effect"
 import type { Found } from "../access/Access.js"
 import type * as Interfaces from "../api/Interfaces.js"
 import * as Command from "../contract/Command.js"
@@ -61,7 +61,7 @@ export class Draft implements Transaction {
   readonly ttl = (name: string) => {
     const seen = this.#read(Arguments.orThrow(Arguments.key(name)))
     return Option.map(
-      Option.fromNullable(seen),
+      Option.fromNullishOr(seen),
       ({ expiresAtMillis = Infinity }) => Duration.millis(Math.max(0, expiresAtMillis - this.now))
     )
   }
@@ -109,14 +109,14 @@ export class Draft implements Transaction {
   }
 }
 
-export type Body<A, E> = (tx: Transaction) => Either.Either<A, E>
+export type Body<A, E> = (tx: Transaction) => Result.Result<A, E>
 
 const NO_RESULT = "the function of a transaction did not return an Either. It must be " +
-  "synchronous, and return Either.right(result), or Either.left(error) to write nothing"
+  "synchronous, and return Result.succeed(result), or Result.fail(error) to write nothing"
 
 export interface Run<A, E> {
   readonly draft: Draft
-  readonly result: Either.Either<A, E | Invalid>
+  readonly result: Result.Result<A, E | Invalid>
 }
 
 /** Runs `body`. Afterwards, `body` can no longer use the draft that it received. */
@@ -126,7 +126,7 @@ export const run = <A, E>(body: Body<A, E>, view: View, now: number): Run<A, E> 
     const result = body(draft)
     return { draft, result: Effect.isEffect(result) ? result : Arguments.invalid(NO_RESULT) }
   } catch (error) {
-    if (error instanceof Invalid) return { draft, result: Either.left(error) }
+    if (error instanceof Invalid) return { draft, result: Result.fail(error) }
     throw error
   } finally {
     draft.end()

@@ -1,5 +1,5 @@
 /** Implements the single-key requests of the service `RaftCache`. */
-import { Effect, Either, Option } from "effect"
+import { Effect, Option, Result } from "effect"
 import type { Found } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import type * as Key from "../contract/Key.js"
@@ -24,11 +24,11 @@ export const textOf = ({ value }: Pick<Entry, "value">): string => decoder.decod
 export const entryOf = (
   name: string,
   stored: Pick<Found, "revision" | "value"> | undefined
-): Either.Either<Option.Option<Entry>, Invalid> => {
-  if (stored === undefined) return Either.right(Option.none())
+): Result.Result<Option.Option<Entry>, Invalid> => {
+  if (stored === undefined) return Result.succeed(Option.none())
   const { revision, value } = stored
   return typeof value !== "string"
-    ? Either.right(Option.some({ value, revision }))
+    ? Result.succeed(Option.some({ value, revision }))
     : Arguments.invalid(
       `WRONGTYPE: the key ${JSON.stringify(name)} holds a ${value}, not a string. Use command() ` +
         "to read it"
@@ -42,10 +42,10 @@ export const copyOf = ({ revision, value }: Entry): Entry => ({
 
 const lookupOf =
   <A>(convert: (entry: Entry) => A) => (name: string): Call.Checked<Option.Option<A>, ReadError> =>
-    Either.map(
+    Result.map(
       Arguments.key(name),
       (key) =>
-        Call.lookup([key], ({ found }) => Either.map(entryOf(name, found[0]), Option.map(convert)))
+        Call.lookup([key], ({ found }) => Result.map(entryOf(name, found[0]), Option.map(convert)))
     )
 
 export const textLookup = lookupOf(textOf)
@@ -55,18 +55,18 @@ export const entryLookup = lookupOf(copyOf)
 export const textsLookup = (
   names: Iterable<string>
 ): Call.Checked<Array<Option.Option<string>>, ReadError> =>
-  Either.map(
-    Arguments.keys(names, (name) => Either.map(Arguments.key(name), (key) => ({ key, name }))),
+  Result.map(
+    Arguments.keys(names, (name) => Result.map(Arguments.key(name), (key) => ({ key, name }))),
     (named) =>
       Call.lookup(named.map(({ key }) => key), ({ found }) =>
-        Either.map(
-          Either.all(named.map(({ name }, at) => entryOf(name, found[at]))),
+        Result.map(
+          Result.all(named.map(({ name }, at) => entryOf(name, found[at]))),
           (entries) => entries.map(Option.map(textOf))
         ))
   )
 
 export const set = (...given: Parameters<Service["set"]>): Call.Checked<Revision, WriteError> =>
-  Either.map(
+  Result.map(
     Arguments.set(...given),
     (words) => Call.write(Command.encodeCall(words), ({ index }) => index)
   )
@@ -74,12 +74,12 @@ export const set = (...given: Parameters<Service["set"]>): Call.Checked<Revision
 export const remove = (
   ...[name, options]: Parameters<Service["delete"]>
 ): Call.Checked<boolean, WriteError> =>
-  Either.flatMap(
-    Either.all([Arguments.key(name), CallOptions.check(options, CallOptions.remove)]),
+  Result.flatMap(
+    Result.all([Arguments.key(name), CallOptions.check(options, CallOptions.remove)]),
     ([key, { ifRevision }]) =>
       ifRevision === undefined
-        ? Either.right(Call.write(Requests.call("del", key), ({ answer }) => isOne(answer)))
-        : Either.map(Arguments.revision(ifRevision), (revision) =>
+        ? Result.succeed(Call.write(Requests.call("del", key), ({ answer }) => isOne(answer)))
+        : Result.map(Arguments.revision(ifRevision), (revision) =>
           Call.write(
             Requests.ifRevision(key, revision, Command.words("del", key)),
             ({ answer }) => answer._tag === "List" && revision > 0
@@ -91,8 +91,8 @@ export const isOne = (reply: EncodedReply.Decoded | undefined): boolean =>
 
 export const compareAndSet = (
   ...[name, expected, value, options]: Parameters<Service["compareAndSet"]>
-): Call.Checked<Effect.Effect.Success<ReturnType<Service["compareAndSet"]>>, WriteError> =>
-  Either.zipWith(
+): Call.Checked<Effect.Success<ReturnType<Service["compareAndSet"]>>, WriteError> =>
+  Result.zipWith(
     Arguments.revision(expected),
     Arguments.write(name, value, options),
     (revision, { key, ttlMillis, words }) =>
@@ -137,7 +137,7 @@ const countWithin = (
         ? Requests.ifRevision(key, index, words)
         : Command.encodeCall(words)
       // The call must not fail, because it has counted. But a refusal would recur for ever.
-      yield* Effect.catchAll(requests.write(expire), ({ _tag, message }) =>
+      yield* Effect.catch(requests.write(expire), ({ _tag, message }) =>
         _tag === "Invalid"
           ? Effect.logWarning(`increment has not set the TTL: ${message}`)
           : Effect.void)
@@ -145,8 +145,8 @@ const countWithin = (
     }).pipe(Effect.ensuring(Effect.sync(counter.end)))
   })
 
-const stepOf = (by: number): Either.Either<string, Invalid> =>
-  Number.isSafeInteger(by) ? Either.right(String(by)) : Arguments.invalid(
+const stepOf = (by: number): Result.Result<string, Invalid> =>
+  Number.isSafeInteger(by) ? Result.succeed(String(by)) : Arguments.invalid(
     `${Arguments.show(by)} is not a whole number below 2^53. Call increment(key, 1, options)`
   )
 
@@ -158,11 +158,11 @@ export const increment = (
   requests: Requests.Requests,
   ...[name, by = 1, options]: Parameters<Service["increment"]>
 ): Call.OrEffect<number, WriteError> =>
-  Either.map(
-    Either.all([
+  Result.map(
+    Result.all([
       stepOf(by),
       Arguments.key(name),
-      Either.flatMap(
+      Result.flatMap(
         CallOptions.check(options, CallOptions.write),
         ({ ttl }) => Arguments.ttlMillis(ttl)
       )

@@ -3,7 +3,7 @@
  * key of the cache, 500 keys at a time. So use them for maintenance, and not in every request of an
  * application.
  */
-import { Effect, Option, Stream } from "effect"
+import { Effect, Latch, Option, Stream } from "effect"
 import type { Scanned } from "../access/Access.js"
 import type { Deletion } from "../access/OwnWrites.js"
 import * as PrefixKeys from "../access/PrefixKeys.js"
@@ -73,9 +73,9 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
     if (prefix === "") return yield* new Invalid({ message: "the prefix is empty" })
     const checked = yield* Arguments.key(prefix)
     const requests = yield* Requests.ofService
-    const isWanted = Effect.unsafeMakeLatch()
+    const isWanted = Latch.makeUnsafe()
     const deleted = yield* Effect.acquireUseRelease(
-      Effect.sync(() => requests.ownWrites.deleting(checked, () => isWanted.unsafeOpen())),
+      Effect.sync(() => requests.ownWrites.deleting(checked, () => isWanted.openUnsafe())),
       (deletion) => AsyncContext.keep(remove(requests, checked, deletion, isWanted)),
       ({ end }) => Effect.sync(end)
     )
@@ -88,7 +88,7 @@ const remove = (
   requests: Requests.Requests,
   prefix: Key.Key,
   { take }: Deletion,
-  isWanted: Effect.Latch
+  isWanted: Latch.Latch
 ): Effect.Effect<number, WriteError> =>
   Effect.gen(function*() {
     const latest = yield* PrefixKeys.invalidate(requests, prefix)
@@ -96,10 +96,10 @@ const remove = (
     const count = Effect.map((more: number) => deleted += more)
     const scan = Effect.map(count(PrefixKeys.remove(requests, prefix, latest)), () => {
       isScanned = true
-      isWanted.unsafeOpen()
+      isWanted.openUnsafe()
     })
     const forReads = isWanted.whenOpen(Effect.suspend(() => {
-      isWanted.unsafeClose()
+      isWanted.closeUnsafe()
       const { done, keys } = take()
       return Effect.map(count(PrefixKeys.removeKeys(requests, keys, latest)), done)
     })).pipe(

@@ -4,8 +4,7 @@
  * node, and with an error if the node was removed or its disk has failed. The time for which a
  * lease is held is such a lifetime, too.
  */
-import type { Scope } from "effect"
-import { Cause, Effect, Exit, Fiber, Predicate } from "effect"
+import { Cause, Effect, Exit, Fiber, Predicate, type Scope } from "effect"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as CacheError from "./CacheError.js"
 import { Unavailable } from "./CacheError.js"
@@ -30,7 +29,7 @@ export class Lifetime {
   /** Waits for the end. */
   get ended(): Effect.Effect<void> {
     return AsyncContext.keep(
-      Effect.async((resume) => Effect.sync(this.onEnd(() => resume(Effect.void))))
+      Effect.callback((resume) => Effect.sync(this.onEnd(() => resume(Effect.void))))
     )
   }
 
@@ -46,7 +45,7 @@ export class Lifetime {
 
   /** Runs `self`. If the node ends first, interrupts `self` and fails. */
   bound<A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E | Unavailable, R> {
-    return Effect.zipRight(this.check, this.until(self, refusal))
+    return Effect.andThen(this.check, this.until(self, refusal))
   }
 
   /**
@@ -59,9 +58,9 @@ export class Lifetime {
     ending: (end: End) => Effect.Effect<never, E2>
   ): Effect.Effect<A, E | E2, R> {
     return AsyncContext.keep(Effect.acquireUseRelease(
-      Effect.fork(Effect.interruptible(self)),
+      Effect.forkChild(Effect.interruptible(self)),
       (fiber) =>
-        Effect.async<A, E | E2>((resume) => {
+        Effect.callback<A, E | E2>((resume) => {
           fiber.addObserver(this.onEnd((end) => resume(ending(end))))
           fiber.addObserver(() => resume(Fiber.join(fiber)))
         }),
@@ -82,7 +81,7 @@ export class Lifetime {
 }
 
 const refusal = (end: End): Effect.Effect<never, Unavailable> =>
-  Effect.zipRight(end, CacheError.unavailable({ reason: "Stopping" }))
+  Effect.andThen(end, CacheError.unavailable({ reason: "Stopping" }))
 
 const stoppedBy = (cause: Cause.Cause<unknown>): End => {
   const error = Cause.squash(cause)
@@ -98,7 +97,7 @@ export const make = (
 ): Effect.Effect<Lifetime, never, Scope.Scope> =>
   Effect.gen(function*() {
     const lifetime = new Lifetime()
-    yield* Effect.forkScoped(Effect.interruptible(Effect.catchAllCause(
+    yield* Effect.forkScoped(Effect.interruptible(Effect.catchCause(
       stopped,
       (cause) => Effect.sync(() => lifetime.finish(stoppedBy(cause)))
     )))

@@ -3,18 +3,7 @@
  * clients (kv/commands/PublishCommands.ts), so the subscribers of all nodes receive them in one
  * order. A subscriber receives each message at most once.
  */
-import type { ParseResult } from "effect"
-import {
-  Deferred,
-  Effect,
-  ExecutionStrategy,
-  Exit,
-  Mailbox,
-  Option,
-  Schema,
-  Scope,
-  Stream
-} from "effect"
+import { Deferred, Effect, Exit, Mailbox, Option, Schema, Scope, Stream } from "effect"
 import type { Rejected, Subscriber } from "../access/Access.js"
 import type * as Interfaces from "../api/Interfaces.js"
 import * as AsyncContext from "../live/AsyncContext.js"
@@ -54,7 +43,7 @@ const listen = (
       access.subscribe(channel, {
         ...subscriber,
         isUrgent,
-        begun: (rejected) => Deferred.unsafeDone(begun, Effect.succeed(rejected))
+        begun: (rejected) => Deferred.doneUnsafe(begun, Effect.succeed(rejected))
       })
     let cancel = (): void => {}
     yield* Effect.addFinalizer(() => Effect.sync(() => cancel()))
@@ -72,8 +61,8 @@ const listen = (
 /** If `self` fails or is interrupted, releases its resources at once: the scope may stay open. */
 const releasedOnError = <A, E, R>(self: Effect.Effect<A, E, R>) =>
   Effect.acquireUseRelease(
-    Effect.scopeWith((scope) => Scope.fork(scope, ExecutionStrategy.sequential)),
-    (scope) => Scope.extend(self, scope),
+    Effect.scopeWith((scope) => Scope.fork(scope, "sequential")),
+    (scope) => Scope.provide(self, scope),
     (scope, exit) => Exit.isSuccess(exit) ? Effect.void : Scope.close(scope, exit)
   )
 
@@ -146,7 +135,7 @@ export function channel<A, I, R>(
 ): Channel<A, R> | Channel<string> {
   const plain = texts(name)
   if (schema === undefined) return plain
-  const skip = (error: ParseResult.ParseError) =>
+  const skip = (error: Schema.SchemaError) =>
     Effect.as(
       Effect.logWarning(
         `Skipped an invalid message in the channel ${name}: ${StoredJson.issuesOf(error)}`
@@ -154,12 +143,12 @@ export function channel<A, I, R>(
       Option.none()
     )
   const encode = StoredJson.encode(schema)
-  const decode = Schema.decode(Schema.parseJson(schema))
+  const decode = Schema.decodeEffect(Schema.fromJsonString(schema))
   return {
     publish: (message: A) => Effect.flatMap(encode(message), ({ text }) => plain.publish(text)),
     subscribe: Effect.map(plain.subscribe, (texts) =>
       texts.pipe(
-        Stream.flatMap((text) => Effect.catchAll(Effect.asSome(decode(text)), skip)),
+        Stream.flatMap((text) => Effect.catch(Effect.asSome(decode(text)), skip)),
         Stream.filterMap((message) => message)
       ))
   }

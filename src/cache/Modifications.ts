@@ -3,7 +3,7 @@
  * read, then each call's change on the result of the one before, and one write of the last value.
  * With a transaction each, all but one would conflict, and would then be repeated one at a time.
  */
-import { Either } from "effect"
+import { Result } from "effect"
 import type { Cancel, Fetched, Found } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import type { Key } from "../contract/Key.js"
@@ -20,7 +20,7 @@ type Stored = Pick<Found, "revision" | "value"> | undefined
 /** Without a `value` in its result, nothing is to be written. It may throw. */
 export type Change<A, E> = (
   stored: Stored
-) => Either.Either<{ readonly result: A; readonly value?: Uint8Array }, E>
+) => Result.Result<{ readonly result: A; readonly value?: Uint8Array }, E>
 
 /** The changes of a batch block the process, so those that do not fit wait for the next one. */
 const BATCH_MILLIS = 3
@@ -133,17 +133,17 @@ class Line {
   }
 
   /** Runs the changes of the first callers that have asked for such a read before it began. */
-  #change(attempt: Attempt, fetched: Either.Either<Fetched, WriteError>): void {
+  #change(attempt: Attempt, fetched: Result.Result<Fetched, WriteError>): void {
     const { nowMillis } = this.#requests
     const endMillis = nowMillis() + BATCH_MILLIS
-    const found = Either.getOrUndefined(fetched)?.found[0]
+    const found = Result.getOrUndefined(fetched)?.found[0]
     const revision = found?.revision ?? 0
     const batch = new Map<Caller, Step>()
     let value: Uint8Array | undefined
     for (const [caller, { arrival }] of this.#callers) {
       if (arrival > attempt.upTo || caller.mode !== (attempt.mode ?? caller.mode)) break
-      if (Either.isLeft(fetched)) {
-        this.#end(caller, () => caller.fail(fetched.left))
+      if (Result.isFailure(fetched)) {
+        this.#end(caller, () => caller.fail(fetched.failure))
         continue
       }
       const step = caller.run(value === undefined ? found : { revision, value })
@@ -166,9 +166,9 @@ class Line {
     for (const caller of batch.keys()) caller.restart()
     attempt.pending = this.#requests.writeThen(command, (result) => {
       if (this.#attempt !== attempt) return
-      const hasConflict = Either.isRight(result) && result.right.answer._tag !== "List"
+      const hasConflict = Result.isSuccess(result) && result.success.answer._tag !== "List"
       for (const [caller, step] of batch) {
-        if (Either.isLeft(result)) this.#end(caller, () => caller.fail(result.left))
+        if (Result.isFailure(result)) this.#end(caller, () => caller.fail(result.failure))
         else if (hasConflict) this.#retry(caller)
         else this.#end(caller, step.succeed)
       }
@@ -249,18 +249,18 @@ const join = (requests: Requests.Requests, key: Key, caller: Caller): Pending<Wr
 
 /** Replaces the value of a key, and keeps its TTL. `change` runs in the context of the caller. */
 export const call = <A, E>(key: Key, change: Change<A, E>): Call.Call<A, E | WriteError> =>
-  Call.make<() => Either.Either<A, E>, A, WriteError, E>({
+  Call.make<() => Result.Result<A, E>, A, WriteError, E>({
     kind: "Modification",
     name: () => "MULTI",
     begin: (requests, reads, answer, restart) => {
       const inContext = AsyncContext.current()
-      const ending = (outcome: () => Either.Either<A, E>) => () => answer(Either.right(outcome))
+      const ending = (outcome: () => Result.Result<A, E>) => () => answer(Result.succeed(outcome))
       const run = (stored: Stored): Step => {
         try {
           const changed = inContext(() => change(stored))
           return {
-            value: Either.getOrUndefined(changed)?.value,
-            succeed: ending(() => Either.map(changed, ({ result }) => result))
+            value: Result.getOrUndefined(changed)?.value,
+            succeed: ending(() => Result.map(changed, ({ result }) => result))
           }
         } catch (error) {
           return {
@@ -270,7 +270,7 @@ export const call = <A, E>(key: Key, change: Change<A, E>): Call.Call<A, E | Wri
           }
         }
       }
-      const fail = (error: WriteError): void => answer(Either.left(error))
+      const fail = (error: WriteError): void => answer(Result.fail(error))
       return join(requests, key, { mode: reads ?? requests.reads, run, fail, restart })
     }
   }, (outcome) => outcome())

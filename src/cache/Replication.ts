@@ -1,5 +1,5 @@
 /** Sends a write, and converts its outcome to a result or to an error of CacheError.ts. */
-import { Effect, Either } from "effect"
+import { Effect, Result } from "effect"
 import type { Unserved, Withdraw, WriteOutcome, Written } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import * as EncodedReply from "../contract/replies/EncodedReply.js"
@@ -29,17 +29,17 @@ const tooLong = ({ length }: Uint8Array): Invalid | undefined =>
     ? Arguments.tooLarge("the request", length, Command.LIMIT_BYTES)
     : undefined
 
-const doneOf = (outcome: WriteOutcome): Either.Either<Written, WriteError> => {
+const doneOf = (outcome: WriteOutcome): Result.Result<Written, WriteError> => {
   switch (outcome._tag) {
     case "Done":
-      return Either.right(outcome)
+      return Result.succeed(outcome)
     case "Refused":
     case "Rejected":
-      return Either.left(CacheError.ofFailure(outcome))
+      return Result.fail(CacheError.ofFailure(outcome))
     case "UnknownOutcome":
-      return Either.left(new UnknownOutcome({ message: LATE }))
+      return Result.fail(new UnknownOutcome({ message: LATE }))
     case "ReplyLost":
-      return Either.left(new UnknownOutcome({ message: REPLY_LOST }))
+      return Result.fail(new UnknownOutcome({ message: REPLY_LOST }))
   }
 }
 
@@ -67,10 +67,10 @@ const pendingWrite = (withdraw: Withdraw | void): Pending<WriteError> => {
 export const replicateThen = (
   write: Write,
   command: Uint8Array,
-  answer: (result: Either.Either<Written, WriteError>) => void
+  answer: (result: Result.Result<Written, WriteError>) => void
 ): Pending<WriteError> | undefined => {
   const refusal = tooLong(command)
-  if (refusal !== undefined) return void answer(Either.left(refusal))
+  if (refusal !== undefined) return void answer(Result.fail(refusal))
   return pendingWrite(write(command, (outcome) => answer(doneOf(outcome))))
 }
 
@@ -84,17 +84,17 @@ export const replicate = <A>(
   applied: (outcome: Written) => Effect.Effect<A, WriteError>
 ): Effect.Effect<A, WriteError> =>
   RequestOptions.wait<A, WriteError>("Write", (answer) => {
-    const convert = AsyncContext.bind((result: Either.Either<Written, WriteError>) =>
-      answer(Either.match(result, { onLeft: Effect.fail, onRight: applied }))
+    const convert = AsyncContext.bind((result: Result.Result<Written, WriteError>) =>
+      answer(Result.match(result, { onFailure: Effect.fail, onSuccess: applied }))
     )
     return replicateThen(write, command, convert)
   })
 
-export const decoded = (written: Written): Either.Either<Applied, WriteError> => {
+export const decoded = (written: Written): Result.Result<Applied, WriteError> => {
   const answer = EncodedReply.read(written.answer)
   return answer._tag === "Error"
-    ? Either.left(CacheError.ofLongAnswer(answer.message))
-    : Either.right({ answer, index: written.index, revision: written.revision })
+    ? Result.fail(CacheError.ofLongAnswer(answer.message))
+    : Result.succeed({ answer, index: written.index, revision: written.revision })
 }
 
 const NO_REPLIES = Uint8Array.of(EncodedReply.ARRAY, 0)

@@ -1,6 +1,5 @@
 /** The options that an effect has for all of its requests, and the wait that they limit. */
-import type { Fiber } from "effect"
-import { Context, Effect, Either } from "effect"
+import { Context, Effect, type Fiber, Result } from "effect"
 import type { Cancel } from "../access/Access.js"
 import type * as Options from "../api/Options.js"
 import * as AsyncContext from "../live/AsyncContext.js"
@@ -17,15 +16,15 @@ export interface CheckedOptions extends Options.Request<number> {
   readonly signal?: { readonly aborted: boolean } | undefined
 }
 
-class CurrentOptions extends Context.Reference<CurrentOptions>()("raftcache/RequestOptions", {
+const CurrentOptions = Context.Reference("raftcache/RequestOptions", {
   defaultValue: (): CheckedOptions => ({})
-}) {}
+})
 
 /** The options that `withRequestOptions` has set for the calling effect. */
 export const currentOptions: Effect.Effect<CheckedOptions> = CurrentOptions
 
 /** The same for a caller that has the fiber, which saves a few steps of it. */
-export const optionsOf = (fiber: Fiber.RuntimeFiber<unknown, unknown>): CheckedOptions =>
+export const optionsOf = (fiber: Fiber.Fiber<unknown, unknown>): CheckedOptions =>
   Context.get(fiber.currentContext, CurrentOptions)
 
 /**
@@ -38,9 +37,9 @@ export const optionsOf = (fiber: Fiber.RuntimeFiber<unknown, unknown>): CheckedO
  */
 export const withRequestOptions =
   (options: RequestOptions) => <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-    Either.match(Arguments.requestOptions(options), {
-      onLeft: Effect.die,
-      onRight: ({ reads, timeout }) =>
+    Result.match(Arguments.requestOptions(options), {
+      onFailure: Effect.die,
+      onSuccess: ({ reads, timeout }) =>
         Effect.flatMap(CurrentOptions, (outer) =>
           Effect.provideService(self, CurrentOptions, {
             reads: reads ?? outer.reads,
@@ -96,7 +95,7 @@ export type Begin<T, E> = (
 export const limit = <T, E>(
   begin: Begin<T, E>,
   startTimer: ((work: () => void) => Cancel) | undefined,
-  answer: (result: T | Either.Either<never, E>) => void
+  answer: (result: T | Result.Result<never, E>) => void
 ): ((cancelsRequest: boolean) => void) | undefined => {
   let isOver = false
   let stopTimer: Cancel | undefined
@@ -109,7 +108,7 @@ export const limit = <T, E>(
     stopTimer?.()
     stopTimer = startTimer?.(() => {
       leave(true)
-      answer(Either.left(pending!.late()))
+      answer(Result.fail(pending!.late()))
     })
   }
   const pending = begin((result) => {
@@ -131,8 +130,8 @@ export const wait = <A, E>(
     restart: () => void
   ) => Pending<E> | undefined
 ): Effect.Effect<A, E> =>
-  Effect.withFiberRuntime((fiber) =>
-    Effect.async<A, E>((resume) => {
+  Effect.withFiber((fiber) =>
+    Effect.callback<A, E>((resume) => {
       const options = optionsOf(fiber)
       const { signal, timeout } = options
       const interrupted = (): void => leave?.(kind !== "Write" || signal?.aborted === true)

@@ -3,19 +3,7 @@
  * (testing/promise/Seam.ts). The replaced globals of that process do not suffice, because raftcache
  * evades them on purpose (live/SystemTime.ts).
  */
-import {
-  Clock,
-  Context,
-  DefaultServices,
-  Duration,
-  Effect,
-  FiberRef,
-  HashSet,
-  Layer,
-  Logger,
-  Random,
-  Scheduler
-} from "effect"
+import { Clock, Context, DefaultServices, Duration, Effect, FiberRef, HashSet, Layer, Logger, Random, Scheduler } from "effect"
 import * as Simulation from "../api/Simulation.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
@@ -38,7 +26,7 @@ export interface Process {
   /** Adds a warning to the description of a failed test. */
   readonly log: (message: string) => void
   /** The links of a client that was given addresses with these ports. */
-  readonly network: (ports: ReadonlyArray<number>) => ClientNetwork["Type"]
+  readonly network: (ports: ReadonlyArray<number>) => ClientNetwork["Service"]
   /** Provides the cache or the state machine from the node of this machine. */
   readonly embed: (valid: NodeOptions.Valid) => Layer.Layer<never, Invalid>
   /** `COPY` in the bundle of the simulator. */
@@ -51,13 +39,12 @@ export const COPY: symbol = Symbol()
 export const current = (): Process | undefined => Simulation.currentProcess() as Process | undefined
 
 const clockOf = (simulated: Process, isBackground: boolean): Clock.Clock => ({
-  [Clock.ClockTypeId]: Clock.ClockTypeId,
   currentTimeMillis: Effect.sync(simulated.nowMillis),
-  unsafeCurrentTimeMillis: simulated.nowMillis,
+  currentTimeMillisUnsafe: simulated.nowMillis,
   currentTimeNanos: Effect.sync(simulated.monotonicNanos),
-  unsafeCurrentTimeNanos: simulated.monotonicNanos,
+  currentTimeNanosUnsafe: simulated.monotonicNanos,
   sleep: (time) =>
-    Effect.async((resume) =>
+    Effect.callback((resume) =>
       Effect.sync(simulated.after(Duration.toMillis(time), () => resume(Effect.void), isBackground))
     )
 })
@@ -76,7 +63,7 @@ const schedulerOf = ({ enter, use }: Process): Scheduler.Scheduler => ({
 export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer.Layer<A, E> =>
   self.pipe(
     Layer.provide(
-      Layer.scopedDiscard(Effect.acquireRelease(Effect.sync(simulated.hold), Effect.sync))
+      Layer.effectDiscard(Effect.acquireRelease(Effect.sync(simulated.hold), Effect.sync))
     ),
     Layer.locallyWith(
       DefaultServices.currentServices,
@@ -84,9 +71,9 @@ export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer
     ),
     Layer.locallyWith(FiberRef.currentLoggers, HashSet.remove(Logger.defaultLogger)),
     Layer.locallyEffect(Effect.interruptible),
-    Layer.provideMerge(Layer.setClock(clockOf(simulated, false))),
-    Layer.provideMerge(Layer.setRandom(Random.make(simulated.randomBytes(8).join()))),
-    Layer.provideMerge(Layer.setScheduler(schedulerOf(simulated)))
+    Layer.provideMerge(Layer.succeed(Clock.Clock, clockOf(simulated, false))),
+    Layer.provideMerge(Layer.succeed(Random.Random, Random.make(simulated.randomBytes(8).join()))),
+    Layer.provideMerge(Layer.succeed(Scheduler.Scheduler, schedulerOf(simulated)))
   )
 
 const OTHER_COPY =
@@ -103,5 +90,5 @@ export const orNode = <A, E>(
     if (simulated === undefined) return real
     if (simulated.copy !== COPY) return Layer.fail(new Invalid({ message: OTHER_COPY }))
     const embedded = Effect.map(valid, simulated.embed)
-    return within(simulated, Layer.unwrapEffect(embedded) as Layer.Layer<A, Invalid>)
+    return within(simulated, Layer.unwrap(embedded) as Layer.Layer<A, Invalid>)
   })

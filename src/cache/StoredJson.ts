@@ -6,8 +6,7 @@
  * A schema may normalize a value once, for example trim a text or fill in a default. The normalized
  * value is then stored, so that all readers get the same, even if the default is a random id.
  */
-import type { Utils } from "effect"
-import { Effect, Either, Equal, ParseResult, Predicate, Schema } from "effect"
+import { Effect, Equal, ParseResult, Predicate, Result, Schema, type Utils } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
@@ -32,7 +31,7 @@ const survival = (written: unknown, read: unknown): boolean | object => {
   if (typeof written !== "object" || written === null) return typeof read === typeof written
   if ("toJSON" in written && typeof written.toJSON === "function" && !ArrayBuffer.isView(written)) {
     const json: unknown = written.toJSON()
-    if (!Predicate.isObject(json)) return json !== null && Predicate.isObject(read)
+    if (!Predicate.isObjectKeyword(json)) return json !== null && Predicate.isObjectKeyword(read)
     if (Predicate.hasProperty(read, "toJSON")) return true
     // The `toJSON` of Effect's data types, such as `HashMap`, only describes them.
     return Equal.isEqual(written) ? false : json
@@ -51,7 +50,7 @@ const lossOf = (data: unknown, readData: unknown): string | undefined => {
   for (const { path, read, written } of parts) {
     const fields = survival(written, read)
     if (fields === false) return describe(path, written)
-    if (fields === true || !Predicate.isObject(read)) continue
+    if (fields === true || !Predicate.isObjectKeyword(read)) continue
     const isList = Array.isArray(fields)
     for (const name of isList ? fields.keys() : Object.keys(fields)) {
       const before: unknown = Reflect.get(fields, name)
@@ -72,9 +71,9 @@ const describe = (path: string, written: unknown): string =>
 const UNSTABLE = "the schema changes the value again at each reading, so the value would not be " +
   "read as it was written. Transform it before the write, and use a schema that only validates it"
 
-const stringify = (data: unknown): Either.Either<string, Invalid> => {
+const stringify = (data: unknown): Result.Result<string, Invalid> => {
   try {
-    return Either.right(JSON.stringify(data) ?? "null")
+    return Result.succeed(JSON.stringify(data) ?? "null")
   } catch (error) {
     return Arguments.invalid(`the value cannot be converted to JSON: ${String(error)}`)
   }
@@ -110,7 +109,7 @@ function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
 export const SHOWN_LENGTH = 1_000
 
 /** What is wrong with which field, without the tree of the schema's transformations. */
-export const issuesOf = (error: ParseResult.ParseError): string =>
+export const issuesOf = (error: Schema.SchemaError): string =>
   ParseResult.ArrayFormatter.formatErrorSync(error)
     .map(({ message, path }) =>
       path.length === 0 ? message : `${path.map(String).join(".")}: ${message}`
@@ -118,16 +117,16 @@ export const issuesOf = (error: ParseResult.ParseError): string =>
     .join("; ")
     .slice(0, SHOWN_LENGTH)
 
-const refuse = (why?: string) => (error: ParseResult.ParseError) =>
+const refuse = (why?: string) => (error: Schema.SchemaError) =>
   Arguments.invalid(why ?? issuesOf(error))
 
 export const encode = <A, I, R>(
   schema: Schema.Schema<A, I, R>
 ): (value: A) => Effect.Effect<Stored<A>, Invalid, R> => {
-  const [to, from] = [Schema.encode(schema), Schema.decodeUnknown(schema)]
+  const [to, from] = [Schema.encodeEffect(schema), Schema.decodeUnknownEffect(schema)]
   const directions: Directions<A, R> = {
-    encode: (value) => Effect.catchAll(to(value), refuse()),
-    decode: (data, why) => Effect.catchAll(from(data), refuse(why))
+    encode: (value) => Effect.catch(to(value), refuse()),
+    decode: (data, why) => Effect.catch(from(data), refuse(why))
   }
   return (value) => Effect.gen(() => roundTrip(directions, value))
 }
@@ -162,20 +161,20 @@ class Unparsed<A> implements Stored<A> {
 /** Like `encode`, for a synchronous schema. */
 export const encodeEither = <A, I>(
   schema: Schema.Schema<A, I>
-): (value: A) => Either.Either<Stored<A>, Invalid> => {
-  const [to, from] = [Schema.encodeEither(schema), Schema.decodeUnknownEither(schema)]
+): (value: A) => Result.Result<Stored<A>, Invalid> => {
+  const [to, from] = [Schema.encodeResult(schema), Schema.decodeUnknownResult(schema)]
   const directions: Directions<A, never> = {
-    encode: (value) => Either.orElse(to(value), refuse()),
-    decode: (data, why) => Either.orElse(from(data), refuse(why))
+    encode: (value) => Result.orElse(to(value), refuse()),
+    decode: (data, why) => Result.orElse(from(data), refuse(why))
   }
   // With these directions, each effect that `roundTrip` yields is an `Either`.
-  type Steps = Generator<Utils.YieldWrap<Either.Either<unknown, Invalid>>, Stored<A>, never>
-  const checked = (value: A) => Either.gen(() => roundTrip(directions, value) as Steps)
+  type Steps = Generator<Utils.YieldWrap<Result.Result<unknown, Invalid>>, Stored<A>, never>
+  const checked = (value: A) => Result.gen(() => roundTrip(directions, value) as Steps)
   if (schema.ast !== Schema.Unknown.ast) return checked
   // This schema changes nothing, so plain data need not be read back. `stringify` refuses cycles.
   return (value) =>
-    Either.flatMap(
+    Result.flatMap(
       stringify(value),
-      (text) => isPlain(value) ? Either.right(new Unparsed<A>(text)) : checked(value)
+      (text) => isPlain(value) ? Result.succeed(new Unparsed<A>(text)) : checked(value)
     )
 }

@@ -2,8 +2,7 @@
  * Shows the requests of the typed API on a tracing channel of Node.js, and as spans of the calling
  * effect (docs/monitoring.md). A request is known by the name of its command, and nothing else.
  */
-import type { Tracer } from "effect"
-import { Cause, Clock, Effect, Exit, FiberRef, Option, Runtime } from "effect"
+import { Cause, Clock, type Context, Effect, Exit, FiberRef, Option, type Tracer } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
 import * as Tracing from "../api/Tracing.js"
@@ -77,8 +76,8 @@ export interface Tagged {
 
 const failureOf = (cause: Cause.Cause<Tagged>): Tracing.Failure =>
   Tracing.failureOf(
-    Option.getOrUndefined(Cause.failureOption(cause))?._tag ??
-      (Cause.isInterruptedOnly(cause) ? "Interrupted" : "Defect")
+    Option.getOrUndefined(Cause.findErrorOption(cause))?._tag ??
+      (Cause.hasInterruptsOnly(cause) ? "Interrupted" : "Defect")
   )
 
 /** Traces a request. Calls `nameOf` only if someone listens, or the caller has a trace. */
@@ -86,7 +85,7 @@ export const traced = <A, E extends Tagged, R>(
   nameOf: () => string,
   request: Effect.Effect<A, E, R>
 ): Effect.Effect<A, E, R> =>
-  Effect.withFiberRuntime((fiber) => {
+  Effect.withFiber((fiber) => {
     const observer = fiber.getFiberRef(currentObserver)
     const hasTrace = fiber.currentSpan !== undefined
     if (!hasTrace && observer === undefined && !channel.hasSubscribers) return request
@@ -118,7 +117,7 @@ export const observerOf = (own: Tracing.Observer | undefined): Tracing.Observer 
   }
 
 /** Makes the spans of requests within the trace that `runtime` has. */
-export const spansIn = (runtime: Runtime.Runtime<never>): Tracing.Observer => (command) => {
-  const span = Runtime.runSync(runtime, Effect.makeSpan(command, Tracing.spanOptions(command)))
-  return (failure) => Runtime.runSync(runtime, endSpan(span, failure))
+export const spansIn = (runtime: Context.Context<never>): Tracing.Observer => (command) => {
+  const span = Effect.runSyncWith(runtime, Effect.makeSpan(command, Tracing.spanOptions(command)))
+  return (failure) => Effect.runSyncWith(runtime, endSpan(span, failure))
 }

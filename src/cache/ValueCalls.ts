@@ -1,6 +1,5 @@
 /** The calls (Call.ts) behind the functions of Values.ts, and behind `publish`. */
-import type { Clock } from "effect"
-import { Duration, Effect, Either, Option } from "effect"
+import { type Clock, Duration, Effect, Option, Result } from "effect"
 import type { Fetched } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import * as Key from "../contract/Key.js"
@@ -23,14 +22,14 @@ import * as Traces from "./Traces.js"
 export const setMany = (
   entries: Iterable<readonly [key: string, value: Value, options?: WriteOptions]>
 ): Call.Checked<Revision, WriteError> =>
-  Either.map(
+  Result.map(
     Arguments.entries(entries, Arguments.set),
     (calls) =>
       Call.write(Requests.transaction(calls), ({ index }) => index, { ignoresReplies: true })
   )
 
 export const deleteMany = (keys: Iterable<string>): Call.OrEffect<number, WriteError> =>
-  Either.map(
+  Result.map(
     Arguments.keys(keys, Arguments.key),
     (checked) =>
       checked.length === 0 ? Effect.succeed(0) : Call.write(
@@ -46,14 +45,14 @@ export const setIfAbsent = (
   options?: TtlOption
 ): Call.Checked<boolean, WriteError> =>
   CallOptions.check(options, CallOptions.write).pipe(
-    Either.flatMap(({ ttl }) => Arguments.write(name, value, { ttl })),
-    Either.map(({ key, words }) =>
+    Result.flatMap(({ ttl }) => Arguments.write(name, value, { ttl })),
+    Result.map(({ key, words }) =>
       Call.write(Requests.ifRevision(key, 0, words), ({ answer }) => answer._tag === "List")
     )
   )
 
 export const expire = (name: string, ttl: DurationInput): Call.Checked<boolean, WriteError> =>
-  Either.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) => {
+  Result.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) => {
     // Send EXISTS, too, because PERSIST does not say whether a key without a TTL exists.
     const change = millis === Infinity
       ? Command.words("persist", key)
@@ -69,7 +68,7 @@ export const ttl = (
   clock: Clock.Clock,
   name: string
 ): Call.Checked<Option.Option<Duration.Duration>, ReadError> =>
-  Either.map(Arguments.key(name), (key) => {
+  Result.map(Arguments.key(name), (key) => {
     const query = { _tag: "Fetch", keys: [key], purpose: "Peek" } as const
     const request: Call.Request<Fetched, ReadError> = {
       kind: "Read",
@@ -79,8 +78,8 @@ export const ttl = (
     }
     return Call.make(request, (fetched) => {
       const nowMillis = Requests.nowOf(requests, fetched, clock)
-      return Either.right(Option.map(
-        Option.fromNullable(fetched.found[0]),
+      return Result.succeed(Option.map(
+        Option.fromNullishOr(fetched.found[0]),
         ({ expiresAtMillis = Infinity }) =>
           Duration.millis(Math.max(0, expiresAtMillis - nowMillis))
       ))
@@ -98,7 +97,7 @@ export const getAndTouch = (
   name: string,
   ttl: DurationInput
 ): Call.Checked<Option.Option<string>, WriteError> =>
-  Either.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) =>
+  Result.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) =>
     Call.write(
       touch(key, millis),
       ({ answer }) =>
@@ -106,7 +105,7 @@ export const getAndTouch = (
     ))
 
 export const publish = (name: string, message: string): Call.Checked<void, WriteError> =>
-  Either.map(
+  Result.map(
     Arguments.publish(name, message),
     (words) => Call.write(Command.encodeCall(words), () => {})
   )

@@ -6,7 +6,7 @@
  * and bytes, also within an `Option` or `Either`. Frozen objects and instances of other classes,
  * such as `HashMap`, count as immutable.
  */
-import { Either, Option } from "effect"
+import { Option, Result } from "effect"
 
 const tagOf = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
 
@@ -25,8 +25,8 @@ const shallow = (original: object): object | undefined => {
   if (Option.isOption(original)) {
     return Option.isSome(original) ? Option.some(original.value) : undefined
   }
-  if (Either.isEither(original)) {
-    return Either.isRight(original) ? Either.right(original.right) : Either.left(original.left)
+  if (Result.isResult(original)) {
+    return Result.isSuccess(original) ? Result.succeed(original.success) : Result.fail(original.failure)
   }
   // Compare no prototypes: in a sandbox such as Jest's, each built-in class exists twice.
   const depth = depthOf(original)

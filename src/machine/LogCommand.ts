@@ -2,7 +2,7 @@
  * The log entries of the state machines of applications, and their encoding as text: a letter for
  * the kind, then the contents.
  */
-import { Either, Schema } from "effect"
+import { Result, Schema } from "effect"
 
 /** A member announces which version of the state machine it knows. */
 const Announcement = Schema.Struct({
@@ -26,9 +26,9 @@ export type LogCommand =
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
-const announcement = Schema.parseJson(Announcement)
+const announcement = Schema.fromJsonString(Announcement)
 const encodeAnnouncement = Schema.encodeSync(announcement)
-const decodeAnnouncement = Schema.decodeUnknownEither(announcement)
+const decodeAnnouncement = Schema.decodeUnknownResult(announcement)
 
 export const encode = (command: LogCommand): Uint8Array => {
   switch (command._tag) {
@@ -51,7 +51,7 @@ export const decode = (bytes: Uint8Array): LogCommand | undefined => {
       return { _tag: "Time", millis: Number(text.slice(1)) }
     case "v": {
       const read = decodeAnnouncement(text.slice(1))
-      return Either.isLeft(read) ? undefined : { _tag: "Announcement", ...read.right }
+      return Result.isFailure(read) ? undefined : { _tag: "Announcement", ...read.success }
     }
     default:
       return undefined

@@ -1,6 +1,5 @@
 /** Carries out the requests of an application to its state machine (StateMachine.ts). */
-import type { Scope } from "effect"
-import { Cause, Context, Effect, Either, Schedule } from "effect"
+import { Cause, Context, Effect, Result, Schedule, type Scope } from "effect"
 import * as Arguments from "../cache/Arguments.js"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
@@ -35,7 +34,7 @@ export interface MachineService<State, Command, Answer> {
 }
 
 export const tagOf = <Name extends string, State, Command, Answer>(name: Name) =>
-  Context.GenericTag<Replicated<Name>, MachineService<State, Command, Answer>>(
+  Context.Service<Replicated<Name>, MachineService<State, Command, Answer>>(
     `raftcache/StateMachine/${name}`
   )
 
@@ -47,7 +46,7 @@ const ANNOUNCE_MILLIS = 1_000
 /** Lets a node apply the log to this replica. */
 export const port = <State, Command, Answer>(
   replica: Replica<State, Command, Answer>
-): StateMachine["Type"] => ({
+): StateMachine["Service"] => ({
   apply: (command, index) => {
     replica.apply(command, index)
     return nothing
@@ -64,9 +63,7 @@ const resultOf = <Answer>(outcome: Outcome<Answer> | undefined): Effect.Effect<A
     case "Threw":
       return Effect.die(outcome.defect)
     case undefined:
-      return Effect.dieMessage(
-        "bug in raftcache: a command was applied, but its outcome was not recorded"
-      )
+      return Effect.die(new Error("bug in raftcache: a command was applied, but its outcome was not recorded"))
   }
 }
 
@@ -78,7 +75,7 @@ const resultOf = <Answer>(outcome: Outcome<Answer> | undefined): Effect.Effect<A
 export const orVersionError = <A, E, R>(
   self: Effect.Effect<A, E, R>
 ): Effect.Effect<A, E | StorageError, R> =>
-  Effect.catchAllCause(self, (cause): Effect.Effect<never, E | StorageError> => {
+  Effect.catchCause(self, (cause): Effect.Effect<never, E | StorageError> => {
     const defects = [...Cause.defects(cause)]
     const unsupported = defects.find((each) => each instanceof Unsupported)
     return unsupported === undefined
@@ -93,7 +90,7 @@ export const orVersionError = <A, E, R>(
  */
 const announce = <State, Command, Answer>(
   name: string,
-  node: Node["Type"],
+  node: Node["Service"],
   replica: Replica<State, Command, Answer>
 ): Effect.Effect<void> =>
   Effect.gen(function*() {
@@ -112,7 +109,7 @@ const announce = <State, Command, Answer>(
 
 export const make = <State, Command, Answer>(
   name: string,
-  node: Node["Type"],
+  node: Node["Service"],
   replica: Replica<State, Command, Answer>,
   reads: ReadMode
 ): Effect.Effect<MachineService<State, Command, Answer>, never, Scope.Scope> => {
@@ -120,12 +117,12 @@ export const make = <State, Command, Answer>(
   const submit = (command: Command): Effect.Effect<Answer, WriteError> =>
     Effect.suspend(() => {
       const encoded = replica.encode(command)
-      if (Either.isLeft(encoded)) return new Invalid({ message: encoded.left })
+      if (Result.isFailure(encoded)) return new Invalid({ message: encoded.failure })
       const message = replica.unknownTo(command, node.status().members)
       if (message !== undefined) return new Unavailable({ reason: "Behind", message })
       return Replication.replicate(
         node.write,
-        encoded.right,
+        encoded.success,
         ({ index }) => resultOf(replica.outcomeAt(index))
       )
     })

@@ -2,7 +2,7 @@
  * One node's copy of the state of an application's state machine. It applies the commands of the
  * log, in production and in simulation.
  */
-import { Either, Schema } from "effect"
+import { Result, Schema } from "effect"
 import type { Invalid } from "../cache/CacheError.js"
 import * as StoredJson from "../cache/StoredJson.js"
 import * as StorageFailure from "../node/log/StorageFailure.js"
@@ -31,7 +31,7 @@ export class Unsupported extends Error {
  * The first record of each snapshot: the state machine's name, the cluster's time, the version in
  * use, and each member's version. The application's state follows.
  */
-const Head = Schema.parseJson(Schema.Struct({
+const Head = Schema.fromJsonString(Schema.Struct({
   machine: Schema.String,
   now: Schema.Number,
   inForce: Schema.Number,
@@ -39,7 +39,7 @@ const Head = Schema.parseJson(Schema.Struct({
 }))
 
 const encodeHead = Schema.encodeSync(Head)
-const decodeHead = Schema.decodeUnknownEither(Head)
+const decodeHead = Schema.decodeUnknownResult(Head)
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -57,7 +57,7 @@ const noSnapshot = (name: string, cause: unknown): StorageError =>
 export class Replica<State, Command, Answer> {
   readonly #definition: Definition<string, State, Command, Answer, unknown>
   readonly #command: Schema.Schema<Command, string>
-  readonly #encodeCommand: (command: Command) => Either.Either<StoredJson.Stored<Command>, Invalid>
+  readonly #encodeCommand: (command: Command) => Result.Result<StoredJson.Stored<Command>, Invalid>
   readonly #part: Schema.Schema<unknown, string>
   #state: State
   #now = 0
@@ -69,9 +69,9 @@ export class Replica<State, Command, Answer> {
 
   constructor(definition: Definition<string, State, Command, Answer, unknown>) {
     this.#definition = definition
-    this.#command = Schema.parseJson(definition.command)
+    this.#command = Schema.fromJsonString(definition.command)
     this.#encodeCommand = StoredJson.encodeEither<Command, unknown>(definition.command)
-    this.#part = Schema.parseJson(definition.part)
+    this.#part = Schema.fromJsonString(definition.part)
     this.#state = DefensiveCopies.copy(definition.initial)
   }
 
@@ -94,10 +94,10 @@ export class Replica<State, Command, Answer> {
    * be decoded as it is: JSON has no `NaN`, for example. Such a command must not enter the log,
    * because it could stop every node.
    */
-  encode(command: Command, id?: number): Either.Either<Uint8Array, string> {
-    return Either.mapBoth(this.#encodeCommand(command), {
-      onLeft: ({ message }) => message,
-      onRight: ({ text }) => LogCommand.encode({ _tag: "Command", json: text, ...(id && { id }) })
+  encode(command: Command, id?: number): Result.Result<Uint8Array, string> {
+    return Result.mapBoth(this.#encodeCommand(command), {
+      onFailure: ({ message }) => message,
+      onSuccess: ({ text }) => LogCommand.encode({ _tag: "Command", json: text, ...(id && { id }) })
     })
   }
 
@@ -127,12 +127,12 @@ export class Replica<State, Command, Answer> {
         this.#announced(entry)
         return undefined
       case "Command": {
-        const command = Schema.decodeEither(this.#command)(entry.json)
-        if (Either.isLeft(command)) {
-          const why = StoredJson.issuesOf(command.left)
+        const command = Schema.decodeResult(this.#command)(entry.json)
+        if (Result.isFailure(command)) {
+          const why = StoredJson.issuesOf(command.failure)
           throw this.#unsupported(`the command at index ${index} cannot be decoded: ${why}`)
         }
-        const outcome = this.#carryOut(command.right, index)
+        const outcome = this.#carryOut(command.success, index)
         this.#last = { index, outcome }
         return outcome
       }
@@ -202,7 +202,7 @@ export class Replica<State, Command, Answer> {
       yield encoder.encode(head)
       try {
         for (const part of snapshot(state)) {
-          yield encoder.encode(Either.getOrThrowWith(encode(part), (error) => error).text)
+          yield encoder.encode(Result.getOrThrowWith(encode(part), (error) => error).text)
         }
       } catch (cause) {
         throw noSnapshot(name, cause)
@@ -218,8 +218,8 @@ export class Replica<State, Command, Answer> {
       done: () => {
         const [first = "", ...parts] = texts
         const head = decodeHead(first)
-        if (Either.isLeft(head)) throw this.#unsupported("another program has written the snapshot")
-        const { inForce, machine, now, versions } = head.right
+        if (Result.isFailure(head)) throw this.#unsupported("another program has written the snapshot")
+        const { inForce, machine, now, versions } = head.success
         if (machine !== this.#definition.name) {
           throw this.#unsupported(`the snapshot belongs to the state machine ${machine}`)
         }
@@ -232,9 +232,9 @@ export class Replica<State, Command, Answer> {
   }
 
   #decodePart(text: string): unknown {
-    const part = Schema.decodeEither(this.#part)(text)
-    if (Either.isRight(part)) return part.right
-    const why = StoredJson.issuesOf(part.left)
+    const part = Schema.decodeResult(this.#part)(text)
+    if (Result.isSuccess(part)) return part.success
+    const why = StoredJson.issuesOf(part.failure)
     throw this.#unsupported(`the state in the snapshot cannot be decoded: ${why}`)
   }
 

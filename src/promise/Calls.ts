@@ -2,7 +2,7 @@
  * Runs the effects of the embedded API (cache/RaftCache.ts) as promises. Applies the options of a
  * call, such as `timeout`, and rejects with the errors of RaftCacheError.ts.
  */
-import { Cause, Effect, Either, Exit, Option, Runtime, Scope, Stream } from "effect"
+import { Cause, type Context, Effect, Exit, Option, Result, Scope, Stream } from "effect"
 import * as Direct from "../api/Direct.js"
 import * as Tracing from "../api/Tracing.js"
 import * as Arguments from "../cache/Arguments.js"
@@ -28,15 +28,15 @@ export interface Failure extends Details {
 export const toError = (failure: Failure): RaftCacheError =>
   new RaftCacheError(failure._tag, failure.message, failure)
 
-export const orThrow = <A>(result: Either.Either<A, Failure>): A =>
-  Either.getOrThrowWith(result, toError)
+export const orThrow = <A>(result: Result.Result<A, Failure>): A =>
+  Result.getOrThrowWith(result, toError)
 
 /**
  * Converts the failure of an effect to a `RaftCacheError`. Errors that a function of the
  * application has thrown are returned unchanged.
  */
 export const errorOf = (cause: Cause.Cause<Failure>): unknown =>
-  Option.match(Cause.failureOption(cause), {
+  Option.match(Cause.findErrorOption(cause), {
     onNone: () => {
       const defect = Cause.squash(cause)
       // An effect whose type has no room for these errors dies with them.
@@ -52,8 +52,8 @@ export const errorOf = (cause: Cause.Cause<Failure>): unknown =>
 export const compute = <A>(
   make: (signal: AbortSignal) => A | Promise<A>,
   pending: PendingCalls
-): Either.Either<Effect.Effect<A>, Invalid> =>
-  Either.map(
+): Result.Result<Effect.Effect<A>, Invalid> =>
+  Result.map(
     Arguments.callback("the computation", make),
     () => Effect.promise((signal) => pending.compute(async () => make(signal)))
   )
@@ -96,11 +96,11 @@ export interface Common extends ReadOptions, Tracing.Observed {}
 export const common = (
   given: Common | undefined,
   form?: Forms.Form
-): Either.Either<Common, Invalid> =>
-  Either.flatMap(form === undefined ? Either.right(given) : Forms.check(given, form), (options) => {
+): Result.Result<Common, Invalid> =>
+  Result.flatMap(form === undefined ? Result.succeed(given) : Forms.check(given, form), (options) => {
     const { reads, signal, timeout, [Tracing.observer]: observer } = options || {}
     return !signal || typeof signal.throwIfAborted === "function"
-      ? Either.right({ reads, signal: signal || undefined, timeout, [Tracing.observer]: observer })
+      ? Result.succeed({ reads, signal: signal || undefined, timeout, [Tracing.observer]: observer })
       : Arguments.invalid("the option signal is not an AbortSignal. Pass controller.signal")
   })
 
@@ -117,12 +117,12 @@ const withOptions = <A, E, R>(
 
 /** Runs an effect, and interrupts it when `signal` is aborted. */
 export const run = async <A, R>(
-  runtime: Runtime.Runtime<R>,
+  runtime: Context.Context<R>,
   effect: Effect.Effect<A, Failure, R>,
   { signal }: Pick<CallOptions, "signal"> = {}
 ): Promise<A> => {
   signal?.throwIfAborted()
-  const fiber = Runtime.runFork(runtime)(effect)
+  const fiber = Effect.runForkWith(runtime)(effect)
   const interrupt = (): void => fiber.unsafeInterruptAsFork(fiber.id())
   const unwatch = signal && Aborts.watch(signal, interrupt)
   // A function of the application has run meanwhile, and may have aborted the signal.
@@ -130,7 +130,7 @@ export const run = async <A, R>(
   const exit = await new Promise<Exit.Exit<A, Failure>>((resolve) => fiber.addObserver(resolve))
   unwatch?.()
   if (Exit.isSuccess(exit)) return exit.value
-  if (Cause.isInterruptedOnly(exit.cause)) signal?.throwIfAborted()
+  if (Cause.hasInterruptsOnly(exit.cause)) signal?.throwIfAborted()
   // Create the error after the `await`, so that its stack trace includes the awaiting caller.
   throw errorOf(exit.cause)
 }
@@ -141,7 +141,7 @@ const LEFT = Symbol("the for await loop has ended")
 const DONE = { done: true, value: undefined } as const
 
 const valuesOf = async function*<A>(
-  runtime: Runtime.Runtime<RaftCache>,
+  runtime: Context.Context<RaftCache>,
   stream: Stream.Stream<A, Failure, RaftCache>,
   options: ReadOptions,
   left: AbortController
@@ -152,8 +152,8 @@ const valuesOf = async function*<A>(
   try {
     signal?.throwIfAborted()
     signal?.addEventListener("abort", leave)
-    const pull = await run(runtime, Scope.extend(Stream.toPull(stream), scope))
-    const next = Effect.catchAll(
+    const pull = await run(runtime, Scope.provide(Stream.toPull(stream), scope))
+    const next = Effect.catch(
       Effect.asSome(pull),
       Option.match({ onNone: () => Effect.succeedNone, onSome: (error) => Effect.fail(error) })
     )
@@ -173,7 +173,7 @@ const valuesOf = async function*<A>(
 }
 
 const iterate = <A>(
-  runtime: Runtime.Runtime<RaftCache>,
+  runtime: Context.Context<RaftCache>,
   pending: PendingCalls,
   stream: Stream.Stream<A, Failure, RaftCache>,
   options: ReadOptions = {}
@@ -199,11 +199,11 @@ const iterate = <A>(
 
 /** Like `run`, with all options of a call. */
 export const runner =
-  <R>(runtime: Runtime.Runtime<R>) =>
+  <R>(runtime: Context.Context<R>) =>
   <A>(effect: Effect.Effect<A, Failure, R>, given?: ReadOptions, form?: Forms.Form): Promise<A> =>
-    Either.match(common(given, form), {
-      onLeft: (error) => run(runtime, error),
-      onRight: (options) => {
+    Result.match(common(given, form), {
+      onFailure: (error) => run(runtime, error),
+      onSuccess: (options) => {
         const signal = Direct.interrupts in Object(given) ? undefined : options.signal
         return run(
           runtime,
@@ -213,19 +213,19 @@ export const runner =
       }
     })
 
-export const make = (runtime: Runtime.Runtime<RaftCache>, pending: PendingCalls): Calls => {
+export const make = (runtime: Context.Context<RaftCache>, pending: PendingCalls): Calls => {
   const start = runner(runtime)
   const runUncounted: Calls["run"] = (effect, given, form) =>
     pending.pace(start(effect, given, form))
   const loop: Calls["iterate"] = (stream, given, form) =>
-    Either.match(common(given, form), {
-      onLeft: (error) => iterate(runtime, pending, Stream.fail(error)),
-      onRight: (options) => iterate(runtime, pending, stream, options)
+    Result.match(common(given, form), {
+      onFailure: (error) => iterate(runtime, pending, Stream.fail(error)),
+      onSuccess: (options) => iterate(runtime, pending, stream, options)
     })
   return {
     run: (effect, given, form) => pending.count("plain", () => runUncounted(effect, given, form)),
     runUncounted,
     iterate: loop,
-    follow: (stream, options) => loop(Runtime.runSync(runtime)(Changes.beginNow(stream)), options)
+    follow: (stream, options) => loop(Effect.runSyncWith(runtime)(Changes.beginNow(stream)), options)
   }
 }

@@ -3,8 +3,7 @@
  * several times their work. A read is direct if the node allows it. Otherwise a call waits for the
  * node's callback. One that is traced, or has invalid arguments, runs as an effect (Calls.ts).
  */
-import type { Clock } from "effect"
-import { Effect, Either, identity, Option, Runtime } from "effect"
+import { Clock, type Context, Effect, identity, Option, Result } from "effect"
 import type { Cancel } from "../access/Access.js"
 import * as Direct from "../api/Direct.js"
 import * as Tracing from "../api/Tracing.js"
@@ -31,16 +30,16 @@ export interface Parts extends Pick<Calls.Calls, "run" | "runUncounted"> {
   readonly timer: CallTimer.Timer
 }
 
-const timer = Effect.withFiberRuntime<CallTimer.Timer>((fiber) =>
+const timer = Effect.withFiber<CallTimer.Timer>((fiber) =>
   Effect.succeed(CallTimer.ofFiber(fiber))
 )
 
 export const partsOf = (
-  runtime: Runtime.Runtime<Service>,
+  runtime: Context.Context<Service>,
   { run, runUncounted }: Calls.Calls,
   pending: PendingCalls
 ): Parts => ({
-  ...Runtime.runSync(runtime)(Effect.all({ requests: ofService, clock: Effect.clock, timer })),
+  ...Effect.runSyncWith(runtime)(Effect.all({ requests: ofService, clock: Clock.Clock, timer })),
   run,
   runUncounted,
   pending
@@ -54,10 +53,10 @@ export const accepted = (
   form?: Forms.Form
 ): Calls.Common | undefined => {
   if (given === undefined) return NO_OPTIONS
-  const options = Either.getOrUndefined(Calls.common(given, form))
+  const options = Result.getOrUndefined(Calls.common(given, form))
   if (options === undefined || options.signal?.aborted === true) return undefined
-  const isValid = Either.isRight(Arguments.reads(options.reads)) &&
-    Either.isRight(Arguments.timeout(options.timeout))
+  const isValid = Result.isSuccess(Arguments.reads(options.reads)) &&
+    Result.isSuccess(Arguments.timeout(options.timeout))
   return isValid ? options : undefined
 }
 
@@ -70,11 +69,11 @@ const wait = (
   request: Call.Request<unknown, Calls.Failure>,
   { reads, signal, timeout }: Calls.Common,
   cancelsRequest: boolean
-): Promise<Either.Either<unknown, Calls.Failure>> =>
+): Promise<Result.Result<unknown, Calls.Failure>> =>
   new Promise((resolve, reject) => {
     const millis = Calls.orThrow(Arguments.timeout(timeout))
     let unwatch: Cancel | undefined = undefined
-    const leave = RequestOptions.limit<Either.Either<unknown, Calls.Failure>, Calls.Failure>(
+    const leave = RequestOptions.limit<Result.Result<unknown, Calls.Failure>, Calls.Failure>(
       (answer, restart) => request.begin(requests, reads ?? undefined, answer, restart),
       millis === undefined ? undefined : (work) => timer(millis, work),
       (result) => {
@@ -104,10 +103,10 @@ export const call = async <A, B = A>(
   const { pending, requests, run } = parts
   const checked = check()
   const options = accepted(given, form)
-  if (options === undefined || Either.isLeft(checked) || !Call.isCall(checked.right)) {
+  if (options === undefined || Result.isFailure(checked) || !Call.isCall(checked.success)) {
     return convert(await run(Call.run(requests, checked), given, form))
   }
-  const { finish, request } = checked.right
+  const { finish, request } = checked.success
   const direct = request.now?.(requests, options.reads)
   if (direct !== undefined) return convert(Calls.orThrow(finish(direct)))
   if (!needsNoFiber(options)) return convert(await run(Call.run(requests, checked), given, form))
@@ -133,12 +132,12 @@ export const read = <Keys, A, B>(
     // An iterator can be read only once, and the promise may need it.
     if (typeof keys === "object" && !Array.isArray(keys)) return undefined
     const [lookup, options] = [lookupOf(keys), accepted(given, Forms.read)]
-    if (options === undefined || Either.isLeft(lookup)) return undefined
-    const fetched = lookup.right.request.now?.(parts.requests, options.reads)
-    const result = fetched === undefined ? undefined : lookup.right.finish(fetched)
-    return result === undefined || Either.isLeft(result)
+    if (options === undefined || Result.isFailure(lookup)) return undefined
+    const fetched = lookup.success.request.now?.(parts.requests, options.reads)
+    const result = fetched === undefined ? undefined : lookup.success.finish(fetched)
+    return result === undefined || Result.isFailure(result)
       ? undefined
-      : { value: convert(result.right) }
+      : { value: convert(result.success) }
   }
   const promised = (keys: Keys, given?: ReadOptions): Promise<B> =>
     call(parts, () => lookupOf(keys), given, Forms.read, convert)
@@ -150,7 +149,7 @@ type Compute<A> = (signal: AbortSignal) => A | Promise<A>
 /** Makes a `getOrSet` that runs `effectOf` only if a direct read finds no fresh value. */
 export const getOrSet = <A, Options extends object | undefined>(
   { clock, pending, requests, runUncounted }: Parts,
-  callOf: (key: string, options: Options) => Either.Either<GetOrSet.Call<A>, unknown>,
+  callOf: (key: string, options: Options) => Result.Result<GetOrSet.Call<A>, unknown>,
   effectOf: (
     key: string,
     make: Effect.Effect<A>,
@@ -161,8 +160,8 @@ export const getOrSet = <A, Options extends object | undefined>(
     const options = accepted(given)
     if (options === undefined || typeof make !== "function") return undefined
     const call = callOf(key, Forms.own(given))
-    if (Either.isLeft(call)) return undefined
-    const hit = GetOrSet.hitNow(requests, call.right, clock, options.reads)
+    if (Result.isFailure(call)) return undefined
+    const hit = GetOrSet.hitNow(requests, call.success, clock, options.reads)
     return Option.isSome(hit) ? hit : undefined
   }
   const promised = async (key: string, make: Compute<A>, given: Options): Promise<A> => {

@@ -1,5 +1,5 @@
 /** Calls the functions `load` and `loadMany` of a loading cache with promises. */
-import { Either, Exit } from "effect"
+import { Exit, Result } from "effect"
 import type { Call, Values } from "../access/loading/Ports.js"
 import * as Loading from "../api/Loading.js"
 import type { Settings } from "../cache/cached/Settings.js"
@@ -36,7 +36,7 @@ export const of =
         return Exit.succeed([await load(ids[0]!, context)])
       }
       const values = match(ids, await loadMany!([...ids], context))
-      return Either.match(values, { onLeft: Exit.fail, onRight: Exit.succeed })
+      return Result.match(values, { onFailure: Exit.fail, onSuccess: Exit.succeed })
     }
     if (caller !== undefined) {
       Object.assign(context, { [Loading.caller]: caller, [Loading.load]: own })

@@ -1,5 +1,5 @@
 /** A subscription that goes on after it has missed messages (`SubscribeOptions.onGap`). */
-import { Effect, ExecutionStrategy, Exit, Schedule, Scope, Stream } from "effect"
+import { Effect, Exit, Schedule, Scope, Stream } from "effect"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as FailFast from "../cache/FailFast.js"
 import type { Channel } from "../cache/Messages.js"
@@ -10,9 +10,9 @@ const PAUSE_MILLIS = 100
 
 /** Ends when a node answers, even if only to say that the user may not read. */
 const whenServed = ({ alarms, read }: Requests.Requests): Effect.Effect<void> =>
-  Effect.async<void>((resume) => Effect.sync(alarms.after(PAUSE_MILLIS, () => resume(Effect.void))))
+  Effect.callback<void>((resume) => Effect.sync(alarms.after(PAUSE_MILLIS, () => resume(Effect.void))))
     .pipe(
-      Effect.zipRight(read({ _tag: "Fetch", keys: [], purpose: "Peek" }, "linearizable")),
+      Effect.andThen(read({ _tag: "Fetch", keys: [], purpose: "Peek" }, "linearizable")),
       Effect.retry({ while: ({ _tag }) => _tag === "Unavailable" }),
       Effect.ignore
     )
@@ -23,17 +23,17 @@ export const subscribe = <A>(channel: Channel<A>, onGap: () => unknown): Channel
     const { intake } = requests
     const scope = yield* Effect.scope
     const open = Effect.gen(function*() {
-      const own = yield* Scope.fork(scope, ExecutionStrategy.sequential)
-      const messages = yield* Scope.extend(channel.subscribe, own)
+      const own = yield* Scope.fork(scope, "sequential")
+      const messages = yield* Scope.provide(channel.subscribe, own)
       return Stream.ensuring(messages, Scope.close(own, Exit.void))
     })
     // `onGap` follows the new subscription, so that no message is lost after it has begun.
     const reopen = whenServed(FailFast.patient(requests)).pipe(
-      Effect.zipRight(open),
+      Effect.andThen(open),
       Effect.tap(Effect.promise(async () => onGap()))
     )
     const resumed = intake.bound(reopen).pipe(
-      Effect.catchAllCause((cause) =>
+      Effect.catchCause((cause) =>
         intake.end ? Effect.as(intake.end, Stream.empty) : Effect.failCause(cause)
       ),
       Stream.unwrap,

@@ -2,8 +2,7 @@
  * Converts schemas of other libraries (https://standardschema.dev) to schemas of Effect, so that
  * the collections and channels of the embedded API work with them.
  */
-import type { SchemaAST } from "effect"
-import { ParseResult, Schema } from "effect"
+import { ParseResult, Schema, type SchemaAST } from "effect"
 import type { SchemaOf } from "../cache/Collection.js"
 import { UNCHECKED } from "./Json.js"
 import type { Schema as Standard } from "./Requests.js"

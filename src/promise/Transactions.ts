@@ -2,7 +2,7 @@
  * Transactions (cache/Transaction.ts) for applications without Effect. The application's function
  * returns its result, or throws an error to cancel the transaction.
  */
-import { Duration, Either, Option } from "effect"
+import { Duration, Option, Result } from "effect"
 import * as Forms from "../cache/CallOptions.js"
 import type * as Transactions from "../cache/Transaction.js"
 import * as Transaction from "../cache/Transaction.js"
@@ -49,7 +49,7 @@ export const make = ({ run }: Calls): RaftCache["transaction"] => (body, options
   run(
     Transaction.transaction((tx) => {
       const result = body(toPromised(tx))
-      if (!isPromise(result)) return Either.right(result)
+      if (!isPromise(result)) return Result.succeed(result)
       // Prevent an unhandled rejection: `result` rejects if `body` uses the transaction after an
       // `await`.
       result.then(undefined, () => {})

@@ -79,7 +79,7 @@ export class ClusterCore {
   }
 
   /** The node of a running host, for the programs on the machine with the number `caller`. */
-  recorded(host: Host, caller: number): Node["Type"] {
+  recorded(host: Host, caller: number): Node["Service"] {
     return RecordedNode.make(this.world, host, caller, this.replicas.application)
   }
 

@@ -3,8 +3,7 @@
  * get simulated time and random numbers. All other code in the process, such as the test runner and
  * other tests, still gets the originals.
  */
-import type { Clock } from "effect"
-import { GlobalValue } from "effect"
+import { type Clock, GlobalValue } from "effect"
 import crypto from "node:crypto"
 import { syncBuiltinESMExports } from "node:module"
 import * as Random from "../raft/Random.js"
@@ -97,7 +96,7 @@ const BILLION = 1e9
  */
 const replaceTime = (replace: Replace, current: Current): void => {
   const realNow = Date.now
-  const now = (): number => current()?.clock.unsafeCurrentTimeMillis() ?? realNow()
+  const now = (): number => current()?.clock.currentTimeMillisUnsafe() ?? realNow()
   replace(globalThis, "Date", (original) =>
     new Proxy(original as unknown as DateConstructor, {
       apply: (target) => new target(now()).toString(),
@@ -105,7 +104,7 @@ const replaceTime = (replace: Replace, current: Current): void => {
         Reflect.construct(target, given.length > 0 ? given : [now()], self) as Date,
       get: (target, name) => name === "now" ? now : Reflect.get(target, name)
     }))
-  const nanos = (): bigint | undefined => current()?.clock.unsafeCurrentTimeNanos()
+  const nanos = (): bigint | undefined => current()?.clock.currentTimeNanosUnsafe()
   replace(performance, "now", (original) => () => {
     const simulated = nanos()
     return simulated === undefined ? original.call(performance) : Number(simulated) / 1e6
@@ -140,7 +139,7 @@ const replaceTemporal = (replace: Replace, current: Current): void => {
     replace(Now, name, (original) => (...given: Array<unknown>) => {
       // The real call also refuses wrong arguments.
       const real = original.apply(Now, given)
-      const millis = current()?.clock.unsafeCurrentTimeMillis()
+      const millis = current()?.clock.currentTimeMillisUnsafe()
       return millis === undefined ? real : at(Instant.fromEpochMilliseconds(millis), ...given)
     })
   }

@@ -3,7 +3,8 @@
  * application's invariants, that `apply` is a pure function, and that a snapshot restores the
  * state.
  */
-import { Arbitrary, Either, FastCheck, Inspectable, Schema } from "effect"
+import { Arbitrary, Inspectable, Result, Schema } from "effect"
+import * as FastCheck from "fast-check"
 import type { Definition } from "../machine/Definition.js"
 import * as LogCommand from "../machine/LogCommand.js"
 import type { Outcome } from "../machine/Replica.js"
@@ -70,7 +71,7 @@ export const makeChecked = <State, Command, Answer>(
   definition: Definition<string, State, Command, Answer, unknown>
 ): CheckedMachine<State, Command, Answer> => {
   const replica = new Replica(definition)
-  const encodePart = Schema.encodeSync(Schema.parseJson(definition.part))
+  const encodePart = Schema.encodeSync(Schema.fromJsonString(definition.part))
   const textOfState = (state: State): string =>
     Array.from(definition.snapshot(state), (part) => encodePart(part)).join("\n")
   /**
@@ -166,7 +167,7 @@ const commandsOf = <State, Command, Answer>(
   // `submit` refuses the values that JSON cannot carry, so they never reach a replica.
   const make = () =>
     Arbitrary.make(definition.command as Schema.Schema<Command, unknown>)
-      .filter((command) => Either.isRight(codec.encode(command)))
+      .filter((command) => Result.isSuccess(codec.encode(command)))
   // Create the generator lazily: `Arbitrary.make` fails for some schemas, and only simulated
   // clients need the generator.
   let arbitrary: ReturnType<typeof make> | undefined
@@ -199,7 +200,7 @@ export const make = <State, Command, Answer>(
       if (version > 1 && kind < READS_PERCENT + ANNOUNCEMENTS_PERCENT) {
         return { kind: "write", bytes: announcement(draw) }
       }
-      return { kind: "write", bytes: Either.getOrThrow(codec.encode(commandOf(draw), id)) }
+      return { kind: "write", bytes: Result.getOrThrow(codec.encode(commandOf(draw), id)) }
     },
     describe: ({ bytes, kind }) => kind === "read" ? "read the state" : describe(bytes),
     describeAnswer: (bytes) => decoder.decode(bytes),

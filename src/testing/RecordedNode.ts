@@ -37,7 +37,7 @@ export const make = (
   host: Host,
   caller: number,
   application: Application
-): Node["Type"] => {
+): Node["Service"] => {
   const node = host.node!
   const from = { client: caller + 1, node: host.id }
   let requests = 0

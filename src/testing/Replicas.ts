@@ -2,8 +2,7 @@
  * What the nodes of a test's cluster replicate: the cache, or a state machine of the application
  * (MachineReplicas.ts).
  */
-import type { Context, Scope } from "effect"
-import { Effect, Layer } from "effect"
+import { type Context, Effect, Layer, type Scope } from "effect"
 import * as LocalStore from "../access/node/LocalStore.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as NodeService from "../cache/node/NodeService.js"
@@ -32,7 +31,7 @@ export interface Replicas {
    * service of the application's own state machine. `node` and `machine` are those of that process.
    */
   readonly provide: (
-    node: Node["Type"],
+    node: Node["Service"],
     machine: Machine,
     settings?: Settings
   ) => Effect.Effect<Context.Context<never>, never, Scope.Scope>

@@ -60,7 +60,7 @@ export class LocalTurns {
   }
 
   #join(key: Key, arrival: number): Turn {
-    const caller: Caller = { arrival, begins: Deferred.unsafeMake(FiberId.none) }
+    const caller: Caller = { arrival, begins: Deferred.makeUnsafe(FiberId.none) }
     const queue = this.#queues.get(key) ?? new Set()
     this.#queues.set(key, queue.add(caller))
     if (queue.size === 1) begin(caller)
@@ -76,4 +76,4 @@ export class LocalTurns {
 
 /** Lets the caller proceed. A second call does nothing. */
 const begin = ({ begins }: Caller, result?: string): void =>
-  Deferred.unsafeDone(begins, Effect.succeed(result))
+  Deferred.doneUnsafe(begins, Effect.succeed(result))

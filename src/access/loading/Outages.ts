@@ -2,8 +2,7 @@
  * Notices that the cluster does not serve this process, so that loading caches go to their sources
  * without a timeout for each call. One fiber watches all requests, and only while some wait.
  */
-import type { Clock, Scope } from "effect"
-import { Duration, Effect } from "effect"
+import { type Clock, Duration, Effect, Latch, type Scope } from "effect"
 import type { Access, Answer, Cancel, Failure, Fetch, Fetched } from "../Access.js"
 import { SlowWrites } from "./SlowWrites.js"
 
@@ -52,7 +51,7 @@ export class Outages {
   readonly #waiting = new Set<() => void>()
   /** The same for waits that may rightly take long, and so say nothing about silence. */
   readonly #queued = new Set<() => void>()
-  readonly #isNeeded = Effect.unsafeMakeLatch()
+  readonly #isNeeded = Latch.makeUnsafe()
   #state: "Up" | "Leaderless" | "Silent" = "Up"
   #isStarting: boolean
   #hasHeard = false
@@ -82,7 +81,7 @@ export class Outages {
   watch(giveUp: () => void, isQueued = false): Cancel {
     const waits = isQueued ? this.#queued : this.#waiting
     waits.add(giveUp)
-    this.#isNeeded.unsafeOpen()
+    this.#isNeeded.openUnsafe()
     return () => void waits.delete(giveUp)
   }
 
@@ -95,7 +94,7 @@ export class Outages {
   timedOut(): void {
     if (this.isDown) return
     this.#state = "Silent"
-    this.#isNeeded.unsafeOpen()
+    this.#isNeeded.openUnsafe()
   }
 
   /** Makes a request by which silence shows while all others are queued. */
@@ -113,14 +112,14 @@ export class Outages {
   /** Counts ticks and not time, so that a pause of this process is not held against the cluster. */
   readonly #watch: Effect.Effect<void> = Effect.gen(this, function*() {
     const { clock, hasLeader } = this.#parts
-    const probe = Effect.async<boolean>((resume) =>
+    const probe = Effect.callback<boolean>((resume) =>
       this.#probe(({ _tag }) => resume(Effect.succeed(_tag !== "Refused")))
     )
     const tick = clock.sleep(Duration.millis(TICK_MILLIS))
     let [silentMillis, leaderlessMillis] = [0, 0]
     while (silentMillis < SILENCE_MILLIS && leaderlessMillis < LEADERLESS_MILLIS) {
       if (this.#state === "Silent") break
-      if (this.#waiting.size + this.#queued.size === 0) return this.#isNeeded.unsafeClose()
+      if (this.#waiting.size + this.#queued.size === 0) return this.#isNeeded.closeUnsafe()
       if (this.#waiting.size === 0) this.#ping()
       this.slowWrites.tick()
       const [oldest] = this.#waiting

@@ -1,6 +1,5 @@
 /** What the loading caches of one process share, as long as its node or client lives. */
-import type { Clock, Scope } from "effect"
-import { Duration, Effect, FiberId, FiberSet } from "effect"
+import { Clock, Duration, Effect, FiberSet, type Scope } from "effect"
 import type { AfterIo } from "../../base/ReadSlices.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Cancel } from "../Access.js"
@@ -47,7 +46,7 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
     // Through the scheduler, so that a timer does not inherit the context of a caller.
     const fork = (work: Effect.Effect<void>): Cancel => {
       const fiber = run(Effect.interruptible(work), { immediate: false })
-      return () => fiber.unsafeInterruptAsFork(FiberId.none)
+      return () => fiber.interruptUnsafe()
     }
     const timerOf = (clock: Clock.Clock) => ({
       nowMillis: (): number => monotonicMillis(clock),
@@ -55,7 +54,7 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
         fork(Effect.map(clock.sleep(Duration.millis(millis)), work))
     })
     const { afterIo, clock, send } = parts
-    const unsent = new Unsent({ send, fork: (work) => fork(Effect.withClock(work, clock)) })
+    const unsent = new Unsent({ send, fork: (work) => fork(Effect.provideService(work, Clock.Clock, clock)) })
     const closers = new Set<() => void>()
     let isClosed = false
     yield* Effect.addFinalizer(() =>

@@ -2,7 +2,7 @@
  * The invalidations of a process that have failed. It repeats them until the cluster has them, and
  * meanwhile takes no hit that they concern.
  */
-import { Cause, Effect, Either } from "effect"
+import { Cause, Effect, Result } from "effect"
 import type { Key } from "../../contract/Key.js"
 import type { Report } from "./Mishap.js"
 
@@ -130,17 +130,17 @@ export class Unsent {
       const names = firstPart(debts.keys(), debts === this.#keys ? most : 1)
       const sent = names.map((name) => [name, debts.get(name)!] as const)
       this.isSending = true
-      const result = yield* Effect.either(this.#parts.send(
+      const result = yield* Effect.result(this.#parts.send(
         debts === this.#keys ? { _tag: "Keys", keys: names } : { _tag: "Prefix", prefix: names[0]! }
       ))
       this.isSending = false
-      if (Either.isLeft(result) && result.left._tag !== "Invalid") yield* Effect.sleep(RETRY_MILLIS)
-      else if (Either.isLeft(result) && names.length > 1) most = names.length >> 1
+      if (Result.isFailure(result) && result.failure._tag !== "Invalid") yield* Effect.sleep(RETRY_MILLIS)
+      else if (Result.isFailure(result) && names.length > 1) most = names.length >> 1
       else {
         most = Math.min(2 * most, DELETED_KEYS)
         this.deliveries++
         for (const [name, debt] of sent) {
-          if (Either.isLeft(result)) debt.report("NotInvalidated", name, Cause.fail(result.left))
+          if (Result.isFailure(result)) debt.report("NotInvalidated", name, Cause.fail(result.failure))
           if (debts.get(name) !== debt) continue
           debts.delete(name)
           this.#bytes -= ENTRY_BYTES + name.length

@@ -12,7 +12,7 @@ import * as Log from "../../raft/Log.js"
 import type { Access, Answer, Cancel, Feed, Start } from "../Access.js"
 import * as StoreReads from "./StoreReads.js"
 
-export type Source = Pick<Node["Type"], "historyId" | "read" | "state" | "status" | "write">
+export type Source = Pick<Node["Service"], "historyId" | "read" | "state" | "status" | "write">
 
 const feedOf = (node: Source, reader: ChangeReader.ChangeReader, start: Start): Feed => {
   let cancel: Cancel | undefined

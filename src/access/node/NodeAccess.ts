@@ -67,7 +67,7 @@ const read = (node: Source, store: Store): Access["read"] => (query, freshness, 
 
 /** A direct read. Undefined if the node does not allow it now, which it may always say. */
 export const fetchNow = (
-  node: Pick<Node["Type"], "readNow">,
+  node: Pick<Node["Service"], "readNow">,
   store: Store,
   query: Fetch,
   mode: ReadMode

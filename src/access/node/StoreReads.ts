@@ -47,7 +47,7 @@ export const needsTime = (
 
 /** Calls `look` whenever the node grants the read, until it needs no time. */
 const until = <A>(
-  node: Pick<Node["Type"], "read">,
+  node: Pick<Node["Service"], "read">,
   { isCurrent, mode }: Freshness,
   keys: ReadonlyArray<Key> | undefined,
   look: (nowMillis: number | undefined) => A | typeof NEEDS_TIME,
@@ -67,7 +67,7 @@ const until = <A>(
  * are those that it looks at; without them, it may look at any.
  */
 export const read = <A>(
-  node: Pick<Node["Type"], "read">,
+  node: Pick<Node["Service"], "read">,
   overdue: Overdue,
   look: () => A,
   freshness: Freshness,
@@ -87,7 +87,7 @@ export interface Command<A> {
 
 /** Like `read`, for a command that may run only once. */
 export const command = <A>(
-  node: Pick<Node["Type"], "read">,
+  node: Pick<Node["Service"], "read">,
   store: Database,
   { keys, mode, positions, run, words }: Command<A>,
   answer: Answer<A>

@@ -7,8 +7,7 @@
  * A waiter has at most one pop in flight and never ends before it knows that pop's outcome. So an
  * item that was taken is returned to its waiter, or the waiter is told that the outcome is unknown.
  */
-import type { Scope } from "effect"
-import { Duration, Effect, FiberRef, FiberSet } from "effect"
+import { Clock, Duration, Effect, FiberRef, FiberSet, type Scope } from "effect"
 import type { AfterIo } from "../../base/ReadSlices.js"
 import type { Words } from "../../contract/Command.js"
 import * as Command from "../../contract/Command.js"
@@ -92,7 +91,7 @@ interface Waiter extends Request {
 }
 
 export interface Parts {
-  readonly node: Pick<Node["Type"], "read" | "status" | "write">
+  readonly node: Pick<Node["Service"], "read" | "status" | "write">
   readonly store: Store
   /** The time of a monotonic clock. */
   readonly nowMillis: () => number
@@ -416,7 +415,7 @@ export const make = (
   afterIo?: AfterIo
 ): Effect.Effect<Waiters, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const clock = yield* Effect.clock
+    const clock = yield* Clock.Clock
     const scheduler = yield* FiberRef.get(FiberRef.currentScheduler)
     const fork = yield* FiberSet.makeRuntime()
     const waiters = new Waiters({

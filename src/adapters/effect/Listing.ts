@@ -2,7 +2,7 @@
  * Keeps an in-memory copy of a collection's entries, so that an adapter such as QueueStore.ts need
  * not scan all keys of the cache. To update the copy, it reads only the new changes.
  */
-import { Effect, Stream } from "effect"
+import { Effect, Semaphore, Stream } from "effect"
 import * as CacheError from "../../cache/CacheError.js"
 import type { Change } from "../../cache/Keys.js"
 import type * as RaftCache from "../../cache/RaftCache.js"
@@ -45,7 +45,7 @@ export const follow = <V>(collection: RaftCache.Collection<V>, copy: Copy<V>): F
   )
   const update = Stream.runForEachWhile(changes, (change) => Effect.sync(() => apply(change)))
   return {
-    update: AsyncContext.keep(Effect.unsafeMakeSemaphore(1).withPermits(1)(update)),
+    update: AsyncContext.keep(Semaphore.makeUnsafe(1).withPermits(1)(update)),
     nextWrite: Stream.runForEachWhile(changes, ({ _tag }) => Effect.succeed(_tag !== "Set"))
   }
 }

@@ -4,7 +4,7 @@
 import { PersistenceError } from "@effect/cluster/ClusterError"
 import * as MessageStorage from "@effect/cluster/MessageStorage"
 import * as Snowflake from "@effect/cluster/Snowflake"
-import { Duration, Effect, Either, Layer, Option, Stream } from "effect"
+import { Duration, Effect, Layer, Option, Result, Stream } from "effect"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/RaftCache.js"
 import * as MessageInbox from "./MessageInbox.js"
@@ -22,12 +22,12 @@ export interface MessageStoreOptions {
    * primary key gets that reply. For the requests of a durable workflow, the time begins when the
    * workflow has ended. Default: 1 day, and forever for workflows.
    */
-  readonly keepFinished?: Duration.DurationInput | undefined
+  readonly keepFinished?: Duration.Input | undefined
 }
 
 const save = (table: Table, request: Request) =>
   RaftCache.transaction((tx) =>
-    Either.gen(function*() {
+    Result.gen(function*() {
       const { envelope: { requestId }, primaryKey } = request
       const known = yield* primaryKey === null
         ? table.requests.in(tx).get(requestId)
@@ -35,7 +35,7 @@ const save = (table: Table, request: Request) =>
       if (Option.isSome(known)) {
         return MessageStorage.SaveResultEncoded.Duplicate({
           originalId: Snowflake.Snowflake(known.value.envelope.requestId),
-          lastReceivedReply: Option.fromNullable(known.value.replies.at(-1))
+          lastReceivedReply: Option.fromNullishOr(known.value.replies.at(-1))
         })
       }
       StoredRequest.write(table, tx, request, Infinity)
@@ -46,9 +46,9 @@ const save = (table: Table, request: Request) =>
 /** Changes a request, if it exists. Once it is finished, it expires after `keepMillis`. */
 const change =
   (table: Table, keepMillis: number) =>
-  (id: string, change: (request: Request) => Either.Either<Request, RaftCache.Invalid>) =>
+  (id: string, change: (request: Request) => Result.Result<Request, RaftCache.Invalid>) =>
     RaftCache.transaction((tx) =>
-      Either.gen(function*() {
+      Result.gen(function*() {
         const found = yield* table.requests.in(tx).get(id)
         if (Option.isNone(found)) return
         const changed = yield* change(found.value)
@@ -68,7 +68,7 @@ const clear = ({ idKey, requests }: Table, { entityId, entityType }: Message["ad
       RaftCache.transaction((tx) => {
         requests.in(tx).delete(id)
         if (primaryKey !== null) tx.delete(idKey(primaryKey))
-        return Either.void
+        return Result.void
       })
     )
   )
@@ -101,12 +101,12 @@ export const makeEncoded = (
           )
           : run(update(
             envelope.requestId,
-            (request) => Either.right(StoredRequest.withMessage(request, envelope))
+            (request) => Result.succeed(StoredRequest.withMessage(request, envelope))
           )).pipe(Effect.as(MessageStorage.SaveResultEncoded.Success())),
       saveReply: (reply) =>
         run(update(reply.requestId, (request) => StoredRequest.withReply(request, reply))),
       clearReplies: (id) =>
-        run(update(String(id), (request) => Either.right(StoredRequest.withoutReplies(request)))),
+        run(update(String(id), (request) => Result.succeed(StoredRequest.withoutReplies(request)))),
       requestIdForPrimaryKey: (key) =>
         run(Effect.map(cache.get(table.idKey(key)), Option.map((id) => Snowflake.Snowflake(id)))),
       repliesFor: (ids) => fromEach(ids, StoredRequest.unconfirmed),
@@ -133,7 +133,7 @@ export const makeEncoded = (
 export const layerMessageStorage = (
   options: MessageStoreOptions
 ): Layer.Layer<MessageStorage.MessageStorage, never, RaftCache.RaftCache> =>
-  Layer.scoped(
+  Layer.effect(
     MessageStorage.MessageStorage,
     Effect.gen(function*() {
       const checked = yield* Options.check("layerMessageStorage", options, "keepFinished")

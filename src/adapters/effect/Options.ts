@@ -2,14 +2,13 @@
  * Checks the options of an adapter, for callers without types. A mistake is a defect, because the
  * layers of adapters have no errors in their types.
  */
-import type { Duration } from "effect"
-import { Effect } from "effect"
+import { type Duration, Effect } from "effect"
 import * as OptionNames from "../../api/OptionNames.js"
 import * as Arguments from "../../cache/Arguments.js"
 
 type Options<Name extends string> =
   & { readonly prefix: string }
-  & { readonly [_ in Name]?: Duration.DurationInput | undefined }
+  & { readonly [_ in Name]?: Duration.Input | undefined }
 
 /** `durations` are the names of the options of the layer `layer` besides `prefix`. */
 export const check = <Name extends string = never>(

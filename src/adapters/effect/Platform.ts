@@ -5,7 +5,7 @@ import type { PlatformError } from "@effect/platform/Error"
 import { SystemError } from "@effect/platform/Error"
 import type { SchemaStore } from "@effect/platform/KeyValueStore"
 import { KeyValueStore, make } from "@effect/platform/KeyValueStore"
-import { Effect, Either, Layer, Option, Schema } from "effect"
+import { Effect, Layer, Option, Result, Schema, Semaphore } from "effect"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as Arguments from "../../cache/Arguments.js"
 import * as Keys from "../../cache/Keys.js"
@@ -53,7 +53,7 @@ const makeStore = (cache: RaftCache.Service, prefix: string): KeyValueStore => {
         RaftCache.transaction((tx) => {
           const changed = Option.map(read(tx, name), change)
           if (Option.isSome(changed)) tx.set(name, changed.value, { keepTtl: true })
-          return Either.right(changed)
+          return Result.succeed(changed)
         }))
   return make({
     get: (key) => runAt("get", key, cache.get),
@@ -76,15 +76,15 @@ const makeStore = (cache: RaftCache.Service, prefix: string): KeyValueStore => {
 const modifyWith = <A, I, R>(
   store: KeyValueStore,
   schema: Schema.Schema<A, I, R>,
-  retrying: Effect.Semaphore
+  retrying: Semaphore.Semaphore
 ): SchemaStore<A, R>["modify"] => {
-  const json = Schema.parseJson(schema)
+  const json = Schema.fromJsonString(schema)
   return (key, change) => {
     const attempt = Effect.gen(function*() {
       const before = Option.getOrUndefined(yield* store.get(key))
       if (before === undefined) return { isDone: true, value: Option.none<A>() }
-      const value = change(yield* Schema.decode(json)(before))
-      const after = yield* Schema.encode(json)(value)
+      const value = change(yield* Schema.decodeEffect(json)(before))
+      const after = yield* Schema.encodeEffect(json)(value)
       let isUnchanged = false
       const stored = yield* store.modify(key, (text) => {
         isUnchanged = text === before
@@ -118,7 +118,7 @@ export const layerKeyValueStore = (
     Effect.gen(function*() {
       const { prefix } = yield* Options.check("layerKeyValueStore", options)
       const store = makeStore(yield* AdapterService.patient, prefix)
-      const retrying = yield* Effect.makeSemaphore(1)
+      const retrying = yield* Semaphore.make(1)
       return KeyValueStore.of({
         ...store,
         // `this` is another store if `KeyValueStore.prefix` has copied this method.

@@ -4,8 +4,7 @@
  * element.
  */
 import { PersistedQueueError, PersistedQueueStore } from "@effect/experimental/PersistedQueue"
-import type { Duration } from "effect"
-import { Effect, Either, Exit, Layer, Option, Runtime, Schema, Scope } from "effect"
+import { type Duration, Effect, Exit, Layer, Option, Result, Schema, Scope, Semaphore } from "effect"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as Lease from "../../cache/Lease.js"
 import * as RaftCache from "../../cache/RaftCache.js"
@@ -22,7 +21,7 @@ export interface QueueStoreOptions {
    * How long the id of a finished element is remembered, if the application has chosen the id.
    * During this time, an element with the same id is not added again. Default 1 day.
    */
-  readonly rememberIds?: Duration.DurationInput | undefined
+  readonly rememberIds?: Duration.Input | undefined
 }
 
 const Item = Schema.Struct({
@@ -43,7 +42,7 @@ interface Keys {
   readonly finished: (id: string) => string
   /** The name of the lease for work on an element. */
   readonly lease: (id: string) => string
-  readonly rememberIds: Duration.DurationInput
+  readonly rememberIds: Duration.Input
 }
 
 const keysOf = ({ prefix, rememberIds = "1 day" }: QueueStoreOptions, queue: string): Keys => {
@@ -81,7 +80,7 @@ const finish = ({ finished, items, rememberIds }: Keys, { id, item, lease }: Cla
   RaftCache.transaction((tx) => {
     items.in(tx).delete(id)
     if (item.isCustomId) tx.set(finished(id), "", { ttl: rememberIds })
-    return Either.void
+    return Result.void
   }, { lease })
 
 /**
@@ -104,7 +103,7 @@ const settle =
   ) =>
   (exit: Exit.Exit<unknown, unknown>) =>
     Effect.gen(function*() {
-      const failures = Exit.isInterrupted(exit) || Exit.isSuccess(exit) ? 0 : 1
+      const failures = Exit.hasInterrupts(exit) || Exit.isSuccess(exit) ? 0 : 1
       if (Exit.isSuccess(exit) || claimed.item.attempts + failures >= maxAttempts) {
         return yield* finish(keys, claimed)
       }
@@ -113,7 +112,7 @@ const settle =
       yield* requeue(keys, claimed, 0)
     }).pipe(
       Effect.ensuring(release),
-      Effect.catchAll(({ message }) =>
+      Effect.catch(({ message }) =>
         Effect.logWarning(
           `Could not record the outcome of the queue element ${keys.lease(claimed.id)}: ${message}`
         )
@@ -128,17 +127,17 @@ const settle =
 const addFinalizer = <R>(
   finalizer: (exit: Exit.Exit<unknown, unknown>) => Effect.Effect<void, never, R>
 ): Effect.Effect<void, never, R | Scope.Scope> =>
-  Effect.withFiberRuntime((fiber) =>
+  Effect.withFiber((fiber) =>
     Effect.gen(function*() {
       const scope = yield* Effect.scopeWith((outer) => Scope.fork(outer, outer.strategy))
-      const runFork = Runtime.runFork(yield* Effect.runtime<never>())
+      const runFork = Effect.runForkWith(yield* Effect.context<never>())
       const observer = (exit: Exit.Exit<unknown, unknown>): void => {
-        if (Exit.isInterrupted(exit)) runFork(Scope.close(scope, exit))
+        if (Exit.hasInterrupts(exit)) runFork(Scope.close(scope, exit))
       }
       fiber.addObserver(observer)
       const forget = Effect.sync(() => fiber.removeObserver(observer))
-      yield* Scope.extend(
-        Effect.addFinalizer((exit) => Effect.zipRight(forget, finalizer(exit))),
+      yield* Scope.provide(
+        Effect.addFinalizer((exit) => Effect.andThen(forget, finalizer(exit))),
         scope
       )
     })
@@ -148,14 +147,14 @@ const addFinalizer = <R>(
 const makeTake = (keys: Keys) => {
   const waiting = Listing.make(keys.items, () => true)
   // One caller at a time looks for an element, so that they do not compete for the same one.
-  const turn = Effect.unsafeMakeSemaphore(1)
+  const turn = Semaphore.makeUnsafe(1)
   return (maxAttempts: number) =>
     Effect.uninterruptibleMask((restore) => {
       const attempt = (id: string) =>
         Effect.gen(function*() {
           const scope = yield* Scope.make()
           const release = Scope.close(scope, Exit.void)
-          const claimed = yield* restore(Scope.extend(claim(keys, id), scope)).pipe(
+          const claimed = yield* restore(Scope.provide(claim(keys, id), scope)).pipe(
             Effect.onError(() => release)
           )
           if (Option.isNone(claimed)) yield* release
@@ -173,7 +172,7 @@ const makeTake = (keys: Keys) => {
           yield* restore(Effect.timeoutOption(waiting.nextWrite, POLL_MILLIS))
         }
       })
-      return Effect.zipRight(restore(turn.take(1)), Effect.ensuring(search, turn.release(1)))
+      return Effect.andThen(restore(turn.take(1)), Effect.ensuring(search, turn.release(1)))
     }).pipe(AsyncContext.keep)
 }
 
@@ -214,7 +213,7 @@ export const layerPersistedQueueStore = (
         offer: ({ element, id, isCustomId, name }) => {
           const { finished, items } = keysOf(checked, name)
           return run(RaftCache.transaction((tx) =>
-            Either.gen(function*() {
+            Result.gen(function*() {
               const own = items.in(tx)
               const isKnown = isCustomId &&
                 (Option.isSome(tx.get(finished(id))) || Option.isSome(yield* own.get(id)))

@@ -3,8 +3,7 @@
  */
 import { PersistenceError } from "@effect/cluster/ClusterError"
 import * as RunnerStorage from "@effect/cluster/RunnerStorage"
-import type { Duration } from "effect"
-import { Effect, Either, ExecutionStrategy, Exit, Layer, Option, Schema, Scope } from "effect"
+import { type Duration, Effect, Exit, Layer, Option, Result, Schema, Scope } from "effect"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as Lease from "../../cache/Lease.js"
 import * as RaftCache from "../../cache/RaftCache.js"
@@ -19,7 +18,7 @@ export interface RunnerStoreOptions {
    * How long the shards of a runner stay locked after it has died. If you set this, use the value
    * of `shardLockExpiration` in Effect Cluster's `ShardingConfig`. Both default to 35 seconds.
    */
-  readonly shardLockExpiration?: Duration.DurationInput | undefined
+  readonly shardLockExpiration?: Duration.Input | undefined
 }
 
 const Runner = Schema.Struct({
@@ -29,9 +28,9 @@ const Runner = Schema.Struct({
 })
 
 /** The shards that this process has locked. A lock ends when it is released or its lease ends. */
-const makeLocks = (prefix: string, ttl: Duration.DurationInput) =>
+const makeLocks = (prefix: string, ttl: Duration.Input) =>
   Effect.gen(function*() {
-    const held = new Map<string, Scope.CloseableScope>()
+    const held = new Map<string, Scope.Closeable>()
     const release = (shard: string) =>
       Effect.suspend(() => {
         const scope = held.get(shard)
@@ -40,19 +39,19 @@ const makeLocks = (prefix: string, ttl: Duration.DurationInput) =>
     const releaseAll = Effect.suspend(() =>
       Effect.forEach([...held.keys()], release, { concurrency: "unbounded", discard: true })
     )
-    const all = yield* Effect.scopeWith((scope) => Scope.fork(scope, ExecutionStrategy.parallel))
+    const all = yield* Effect.scopeWith((scope) => Scope.fork(scope, "parallel"))
 
     /** Locks a shard, unless another runner has locked it. */
     const acquire = (shard: string) =>
       Effect.uninterruptibleMask((restore) =>
         Effect.gen(function*() {
-          const scope = yield* Scope.fork(all, ExecutionStrategy.sequential)
+          const scope = yield* Scope.fork(all, "sequential")
           const lease = yield* restore(
-            Scope.extend(Lease.acquireIfAbandoned(`${prefix}shard:${shard}`, { ttl }), scope)
+            Scope.provide(Lease.acquireIfAbandoned(`${prefix}shard:${shard}`, { ttl }), scope)
           ).pipe(Effect.onError((cause) => Scope.close(scope, Exit.failCause(cause))))
           if (Option.isNone(lease)) return yield* Scope.close(scope, Exit.void)
           held.set(shard, scope)
-          yield* Effect.catchAll(lease.value.lost, () => release(shard)).pipe(
+          yield* Effect.catch(lease.value.lost, () => release(shard)).pipe(
             Effect.interruptible,
             Effect.forkIn(scope)
           )
@@ -82,7 +81,7 @@ const makeLocks = (prefix: string, ttl: Duration.DurationInput) =>
 export const layerRunnerStorage = (
   options: RunnerStoreOptions
 ): Layer.Layer<RunnerStorage.RunnerStorage, never, RaftCache.RaftCache> =>
-  Layer.scoped(
+  Layer.effect(
     RunnerStorage.RunnerStorage,
     Effect.gen(function*() {
       const cache = yield* AdapterService.patient
@@ -99,7 +98,7 @@ export const layerRunnerStorage = (
       return RunnerStorage.makeEncoded({
         register: (address, runner, healthy) =>
           run(RaftCache.transaction((tx) =>
-            Either.gen(function*() {
+            Result.gen(function*() {
               const own = runners.in(tx)
               const known = Option.getOrUndefined(yield* own.get(address))
               const last = Number(Option.getOrElse(tx.get(`${prefix}machines`), () => "0"))

@@ -5,7 +5,7 @@
  */
 import type { Envelope } from "@effect/cluster/Envelope"
 import type * as MessageStorage from "@effect/cluster/MessageStorage"
-import { Either, Option, Schema } from "effect"
+import { Option, Result, Schema } from "effect"
 import * as RaftCache from "../../cache/RaftCache.js"
 import * as Names from "./Names.js"
 
@@ -65,9 +65,9 @@ export const find = (
   { requests }: Table,
   tx: RaftCache.Transaction,
   idKey: string
-): Either.Either<Option.Option<Request>, RaftCache.Undecodable> =>
+): Result.Result<Option.Option<Request>, RaftCache.Undecodable> =>
   Option.match(tx.get(idKey), {
-    onNone: () => Either.right(Option.none()),
+    onNone: () => Result.succeed(Option.none()),
     onSome: requests.in(tx).get
   })
 
@@ -90,21 +90,21 @@ const canFollow = (last: Reply, reply: Reply): boolean =>
 export const withReply = (
   request: Request,
   reply: Reply
-): Either.Either<Request, RaftCache.Invalid> => {
+): Result.Result<Request, RaftCache.Invalid> => {
   const last = request.replies.at(-1)
-  if (request.replies.some(({ id }) => id === reply.id)) return Either.right(request)
+  if (request.replies.some(({ id }) => id === reply.id)) return Result.succeed(request)
   const earlier = unconfirmed(request)
   if (last === undefined || canFollow(last, reply)) {
-    return Either.right({ ...request, replies: [...earlier, reply] })
+    return Result.succeed({ ...request, replies: [...earlier, reply] })
   }
   if (contentOf(last) !== contentOf(reply)) {
     const message = `request ${reply.requestId} already has another reply in this place. ` +
       "Probably another runner has taken over its shard"
-    return Either.left(new RaftCache.Invalid({ message }))
+    return Result.fail(new RaftCache.Invalid({ message }))
   }
   // After a write with an unknown outcome, a runner saves the same reply under a new id. It then
   // waits for the confirmation of that id.
-  return Either.right(
+  return Result.succeed(
     last.id === request.confirmed
       ? request
       : { ...request, replies: [...earlier.slice(0, -1), reply] }
@@ -142,6 +142,6 @@ export interface Unprocessed {
  */
 export const unprocessed = (request: Request, now: number): ReadonlyArray<Unprocessed> =>
   unconfirmed(request).length > 0 || (request.deliverAt ?? 0) > now ? [] : [
-    { envelope: request.envelope, lastSentReply: Option.fromNullable(request.replies.at(-1)) },
+    { envelope: request.envelope, lastSentReply: Option.fromNullishOr(request.replies.at(-1)) },
     ...request.more.map((envelope) => ({ envelope, lastSentReply: Option.none() }))
   ]

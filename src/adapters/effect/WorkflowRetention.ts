@@ -10,7 +10,7 @@
  *
  * The names and payloads are those of `ClusterWorkflowEngine`.
  */
-import { Duration, Effect, Either, Option, Predicate, Schedule, Stream } from "effect"
+import { Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
 import * as Keys from "../../cache/Keys.js"
 import * as RaftCache from "../../cache/RaftCache.js"
 import type { Request, Table } from "./StoredRequest.js"
@@ -56,7 +56,7 @@ const hasEnded = ({ replies }: Request): boolean => {
  * key of that run's id.
  */
 const findUser = (table: Table, tx: RaftCache.Transaction, request: Request) =>
-  Either.gen(function*() {
+  Result.gen(function*() {
     // Parents can form a cycle: a child may start its parent anew after the parent has expired.
     const seen = new Set<string>()
     let next: string | undefined = runOf(request)
@@ -76,7 +76,7 @@ const findUser = (table: Table, tx: RaftCache.Transaction, request: Request) =>
  */
 const correct = (table: Table, idKey: string, keepMillis: number) =>
   RaftCache.transaction((tx) =>
-    Either.gen(function*() {
+    Result.gen(function*() {
       const hasTtl = Option.exists(tx.ttl(idKey), Duration.isFinite)
       const isKeptForever = keepMillis === Infinity
       if (isKeptForever && !hasTtl) return undefined
@@ -104,7 +104,7 @@ const follow = (table: Table, keepMillis: number) =>
         ({ _tag }) => _tag === "Undecodable" || _tag === "Invalid",
         ({ message }) => Effect.logWarning(`Could not decide when ${key} expires: ${message}`)
       ))
-    return Stream.runForEachChunk(Keys.changes(table.idKey(WORKFLOW), { after: 0 }), (changes) => {
+    return Stream.runForEachArray(Keys.changes(table.idKey(WORKFLOW), { after: 0 }), (changes) => {
       const keys = new Set<string>()
       for (const change of changes) {
         if (change._tag === "Reset") used.clear()

@@ -1,5 +1,5 @@
 /** Checks the arguments of `cachedCalls` and of its calls (api/CachedCalls.ts). */
-import { Either, Predicate } from "effect"
+import { Predicate, Result } from "effect"
 import * as CachedCalls from "../../api/CachedCalls.js"
 import * as Arguments from "../Arguments.js"
 import type { Invalid } from "../CacheError.js"
@@ -7,12 +7,12 @@ import type { DurationInput } from "../CacheService.js"
 import * as CallOptions from "../CallOptions.js"
 import * as Names from "./Names.js"
 
-type Checked = Either.Either<unknown, Invalid>
+type Checked = Result.Result<unknown, Invalid>
 
 const FORM = { ...CallOptions.cached, example: `{ prefix: "app:", ttl: "5m" }` }
 
 export const options = (given: unknown): Checked =>
-  Either.flatMap(CallOptions.check(given as Record<string, never>, FORM), (all) => {
+  Result.flatMap(CallOptions.check(given as Record<string, never>, FORM), (all) => {
     const name = CachedCalls.OMITTED.find((each) => all[each] !== undefined)
     return name === undefined ? Arguments.millis("ttl", all.ttl!) : Arguments.invalid(
       `cachedCalls has no option ${name}. Call get(key, load, { ttl, tags }), or use cached`
@@ -22,7 +22,7 @@ export const options = (given: unknown): Checked =>
 const ifFixed = <A>(
   given: A | ((value: never) => unknown) | undefined,
   check: (fixed: A) => Checked
-): Checked => given === undefined || typeof given === "function" ? Either.void : check(given as A)
+): Checked => given === undefined || typeof given === "function" ? Result.void : check(given as A)
 
 /**
  * Also refuses the wrong options of a call, which would otherwise only leave its value unstored.
@@ -31,12 +31,12 @@ export const nameOf: Names.NameOf = (id) => {
   if (!Predicate.hasProperty(id, CachedCalls.key)) return Arguments.name("the key", id)
   const call = id as CachedCalls.Call<DurationInput, unknown>
   return CallOptions.check(call.options, CallOptions.cachedCall).pipe(
-    Either.flatMap(({ tags, ttl }) =>
-      Either.all([
+    Result.flatMap(({ tags, ttl }) =>
+      Result.all([
         ifFixed<DurationInput>(ttl, (fixed) => Arguments.millis("ttl", fixed)),
         ifFixed(tags, Names.tagKeys)
       ])
     ),
-    Either.flatMap(() => Arguments.name("the key", call[CachedCalls.key]))
+    Result.flatMap(() => Arguments.name("the key", call[CachedCalls.key]))
   )
 }

@@ -1,11 +1,11 @@
 /** The keys of a loading cache's values and tags. Two ids never get one key by accident. */
-import { Either } from "effect"
+import { Result } from "effect"
 import type { Key } from "../../contract/Key.js"
 import * as TagKeys from "../../contract/TagKeys.js"
 import * as Arguments from "../Arguments.js"
 import type { Invalid } from "../CacheError.js"
 
-type Checked<A> = Either.Either<A, Invalid>
+type Checked<A> = Result.Result<A, Invalid>
 
 const RESULT = "the result of the option key"
 
@@ -13,7 +13,7 @@ const BY_KEY = ". Give cached the option key, as in key: ({ shop, page }) => [sh
 
 /** Colons join the parts, so a part has none of its own. */
 const escaped = (part: unknown): Checked<string> =>
-  Either.map(
+  Result.map(
     Arguments.name(`a part of ${RESULT}`, part),
     (text) => text.replace(/[%:]/g, (sign) => sign === "%" ? "%25" : "%3A")
   )
@@ -22,7 +22,7 @@ const ofResult = (result: unknown): Checked<string> => {
   if (!Array.isArray(result)) return Arguments.name(RESULT, result)
   return result.length === 0
     ? Arguments.invalid(`${RESULT} is an empty list. Return at least one part`)
-    : Either.map(Either.all(Array.from(result, escaped)), (parts) => parts.join(":"))
+    : Result.map(Result.all(Array.from(result, escaped)), (parts) => parts.join(":"))
 }
 
 /** What follows the prefix in the key of an id. Throws what the application's `key` throws. */
@@ -39,5 +39,5 @@ export const tagKeys = (tags: Iterable<string>): Checked<Array<Key>> =>
     `["shop:3"]`,
     tags,
     (tag) =>
-      Either.flatMap(Arguments.name("a tag", tag), (name) => Arguments.key(TagKeys.PREFIX + name))
+      Result.flatMap(Arguments.name("a tag", tag), (name) => Arguments.key(TagKeys.PREFIX + name))
   )

@@ -2,8 +2,7 @@
  * Makes the service `RaftCache` from the services of a node. The node may run in production or in a
  * test.
  */
-import type { Clock } from "effect"
-import { Context, Effect, Either, Layer, Option } from "effect"
+import { Clock, Context, Effect, Layer, Option, Result } from "effect"
 import * as Headcount from "../../access/node/Headcount.js"
 import * as LocalStore from "../../access/node/LocalStore.js"
 import * as AsyncContext from "../../live/AsyncContext.js"
@@ -28,19 +27,19 @@ import * as NodeRequests from "./NodeRequests.js"
 
 const LATE = "the membership change timed out, and may or may not take effect. Check `members`"
 
-const newMember = (given: Members.Member | null): Either.Either<NewMember, Invalid> =>
+const newMember = (given: Members.Member | null): Result.Result<NewMember, Invalid> =>
   typeof given?.id === "string" && typeof given.host === "string"
-    ? Either.mapBoth(Members.parseMember(Members.format([given])), {
-      onLeft: (message) => new Invalid({ message }),
-      onRight: Members.toNew
+    ? Result.mapBoth(Members.parseMember(Members.format([given])), {
+      onFailure: (message) => new Invalid({ message }),
+      onSuccess: Members.toNew
     })
     : Arguments.invalid(`a member lacks its id or host. Pass ${MEMBER}`)
 
 const MEMBER = `{ id: "n4", host: "10.0.0.4", port: 7001 }`
 
 /** Checks a change, and copies its lists, which the node keeps. */
-const check = (change: MembersChange): Either.Either<Change, Invalid> =>
-  Either.gen(function*() {
+const check = (change: MembersChange): Result.Result<Change, Invalid> =>
+  Result.gen(function*() {
     const { add, expected, remove } = yield* CallOptions.check(change, CallOptions.members)
     return {
       add: yield* Arguments.list("members to add", `[${MEMBER}]`, add ?? [], newMember),
@@ -54,8 +53,8 @@ const check = (change: MembersChange): Either.Either<Change, Invalid> =>
     }
   })
 
-const changeMembers = (node: Node["Type"]) => (change: Change): Effect.Effect<number, WriteError> =>
-  Effect.async((resume) => {
+const changeMembers = (node: Node["Service"]) => (change: Change): Effect.Effect<number, WriteError> =>
+  Effect.callback((resume) => {
     node.changeMembers(
       change,
       AsyncContext.bind((outcome) => {
@@ -86,9 +85,9 @@ const changeMembers = (node: Node["Type"]) => (change: Change): Effect.Effect<nu
  */
 export const layer = (
   settings: NodeRequests.Settings,
-  clock: Effect.Effect<Clock.Clock> = Effect.clock
+  clock: Effect.Effect<Clock.Clock> = Clock.Clock
 ): Layer.Layer<RaftCache | Node, never, Node | LocalStore.LocalStore> =>
-  Layer.scopedContext(
+  Layer.effectContext(
     Effect.gen(function*() {
       const node = yield* Node
       const store = yield* LocalStore.LocalStore
@@ -107,7 +106,7 @@ export const layer = (
         stopped: yield* Lifetime.untilClosed(node.stopped),
         [CacheService.node]: requests
       })
-      const drain = Effect.zipRight(requests.lifetime.close, node.drain)
+      const drain = Effect.andThen(requests.lifetime.close, node.drain)
       return Context.make(RaftCache, cache).pipe(Context.add(Node, { ...node, drain }))
     })
   )

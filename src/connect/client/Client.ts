@@ -3,8 +3,7 @@
  * is not a member. It takes its connections, time and chance from services, so that the simulator
  * runs the same code as an application.
  */
-import type { Scope } from "effect"
-import { Deferred, Duration, Effect, FiberHandle, Random, Runtime } from "effect"
+import { Clock, Deferred, Duration, Effect, FiberHandle, Random, type Scope } from "effect"
 import type { Access } from "../../access/Access.js"
 import * as PseudoRandom from "../../base/PseudoRandom.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
@@ -55,12 +54,12 @@ export const make = (
   settings: Settings
 ): Effect.Effect<Client, never, ClientNetwork | Scope.Scope> =>
   Effect.gen(function*() {
-    const clock = yield* Effect.clock
-    const draw = PseudoRandom.from(yield* Random.nextIntBetween(0, 2 ** 32))
+    const clock = yield* Clock.Clock
+    const draw = PseudoRandom.from(yield* Random.nextIntBetween(0, 2 ** 32, { halfOpen: true }))
     const randomBytes = settings.randomBytes ??
       ((length: number) => Uint8Array.from({ length }, () => draw(256)))
     const connected = yield* Deferred.make<void, LinkFailure>()
-    const fork = Runtime.runFork(yield* Effect.runtime<never>())
+    const fork = Effect.runForkWith(yield* Effect.context<never>())
     const sleep = yield* FiberHandle.runtime(yield* FiberHandle.make<void>())<never>()
     const nowMillis = (): number => monotonicMillis(clock)
     let armedFor = Infinity
@@ -77,7 +76,7 @@ export const make = (
       used: settings.used,
       failFast: settings.failFast,
       near: settings.near &&
-        { ...settings.near, wallMillis: () => clock.unsafeCurrentTimeMillis() },
+        { ...settings.near, wallMillis: () => clock.currentTimeMillisUnsafe() },
       idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,
       name: `client-${hex.join("")}`,
       secret: () => String.fromCharCode(...randomBytes(ClientCommand.SECRET_BYTES)),
@@ -95,10 +94,10 @@ export const make = (
       },
       defer: (task) => void fork(Effect.sync(task), { immediate: false }),
       connected: (failure) =>
-        Deferred.unsafeDone(connected, failure === undefined ? Effect.void : Effect.fail(failure))
+        Deferred.doneUnsafe(connected, failure === undefined ? Effect.void : Effect.fail(failure))
     })
     yield* Effect.addFinalizer(() =>
-      Effect.async<void>((resume) => session.close(() => resume(Effect.void)))
+      Effect.callback<void>((resume) => session.close(() => resume(Effect.void)))
     )
     session.tick(0)
     const { hasLeader, near, outage, pending } = session

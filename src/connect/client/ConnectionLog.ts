@@ -19,7 +19,7 @@ export class ConnectionLog {
     this.#told.set(address, reason)
     if (reason === "Moving") return
     this.#log(
-      reason === "Stopping" ? LogLevel.Info : LogLevel.Warning,
+      reason === "Stopping" ? "Info" : "Warn",
       `${isLoss ? `disconnected from ${address}, reconnecting` : "cannot use a node"}: ${message}`
     )
   }
@@ -28,6 +28,6 @@ export class ConnectionLog {
   found(address: string, node: string): void {
     if (this.#told.size === 0) return
     this.#told.clear()
-    this.#log(LogLevel.Info, `connected to the node ${node} at ${address}`)
+    this.#log("Info", `connected to the node ${node} at ${address}`)
   }
 }

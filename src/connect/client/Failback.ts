@@ -15,14 +15,14 @@ const ignore = (): void => {}
 const DEAF = { saw: ignore, welcomed: ignore, invalidated: ignore, ended: ignore }
 
 export class Failback {
-  readonly #network: ClientNetwork["Type"]
+  readonly #network: ClientNetwork["Service"]
   readonly #draw: Draw
   readonly #returnMillis: number
   #home: string | undefined
   #probe: Connection | undefined
   #leftMillis = 0
 
-  constructor(network: ClientNetwork["Type"], draw: Draw, returnMillis = RETURN_MILLIS) {
+  constructor(network: ClientNetwork["Service"], draw: Draw, returnMillis = RETURN_MILLIS) {
     this.#returnMillis = returnMillis
     this.#network = network
     this.#draw = draw

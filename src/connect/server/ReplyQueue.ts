@@ -21,7 +21,7 @@ const sizeOf = ({ length }: Uint8Array): number => length + OVERHEAD_BYTES
 const STOPPING: ReadOutcome = { _tag: "Refused", reason: "Stopping" }
 
 export class ReplyQueue {
-  readonly #node: Pick<Node["Type"], "read">
+  readonly #node: Pick<Node["Service"], "read">
   readonly #store: Store
   readonly #onReply: () => void
   readonly #roomBytes: number
@@ -33,7 +33,7 @@ export class ReplyQueue {
   #isClosed = false
 
   constructor(
-    node: Pick<Node["Type"], "read">,
+    node: Pick<Node["Service"], "read">,
     store: Store,
     onReply: () => void,
     limits?: ServerLimits
@@ -106,7 +106,7 @@ export class ReplyQueue {
    * which may become true only together with a reply. A read that was granted stays valid while it
    * is put off, because the store never returns to an older state.
    */
-  reader(isFree: () => boolean = () => true): Node["Type"]["read"] {
+  reader(isFree: () => boolean = () => true): Node["Service"]["read"] {
     return (answer, mode, keys) => {
       const decide = (granted: ReadOutcome): void => {
         if (this.#isClosed) return answer(STOPPING)

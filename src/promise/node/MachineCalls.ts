@@ -1,6 +1,5 @@
 /** Converts the definition of a state machine for Effect, and makes its methods with promises. */
-import type { Layer } from "effect"
-import { Effect } from "effect"
+import { Effect, type Layer } from "effect"
 import * as Arguments from "../../cache/Arguments.js"
 import * as Forms from "../../cache/CallOptions.js"
 import * as StateMachine from "../../machine/StateMachine.js"

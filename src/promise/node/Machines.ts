@@ -16,7 +16,7 @@ export const openMachine = async <State, Command, Answer, Part>(
   const machine = machineOf(definition)
   const { options: checked, peers } = NodeLayers.validate(options, "openMachine")
   const { log, wait, ...all } = checked
-  const own = Struct.omit(all, "maxMemoryBytes", "maxMemoryPolicy", "scriptTimeLimit")
+  const own = Struct.omit(all, ["maxMemoryBytes", "maxMemoryPolicy", "scriptTimeLimit"])
   const layer = Layer.provideMerge(
     StateMachine.layer(machine, { ...own, peers }),
     Opening.logTo(log)

@@ -1,5 +1,5 @@
 /** Makes the layer of a node from the options of an application without Effect. */
-import { Either, Layer } from "effect"
+import { Clock, Layer, Result } from "effect"
 import { Invalid } from "../../cache/CacheError.js"
 import * as MemoryNode from "../../cache/node/MemoryNode.js"
 import * as NodeOptions from "../../live/NodeOptions.js"
@@ -14,7 +14,7 @@ import type { MemoryOptions } from "../OpenOptions.js"
 /** Throws if the options of a node are wrong. */
 export const validate = (given: unknown, entrance: Entrance): NodeOptions.Valid =>
   orThrow(
-    Either.mapLeft(NodeOptions.validate(given, entrance), (message) => new Invalid({ message }))
+    Result.mapError(NodeOptions.validate(given, entrance), (message) => new Invalid({ message }))
   )
 
 /** Looks `Date` up at each call, because a test may fake it after it has opened the cache. */
@@ -26,8 +26,8 @@ export const memoryLayer = <R>(
   entrance: Entrance,
   layer: Layer.Layer<R>
 ): Layer.Layer<R, Calls.Failure> =>
-  Either.match(check(OptionTable.memory, given, entrance), {
-    onLeft: (message) => Layer.fail(new Invalid({ message })),
-    onRight: ({ log, now = currentDate }) =>
-      Layer.provideMerge(layer, Layer.merge(logTo(log), Layer.setClock(MemoryNode.clockOf(now))))
+  Result.match(check(OptionTable.memory, given, entrance), {
+    onFailure: (message) => Layer.fail(new Invalid({ message })),
+    onSuccess: ({ log, now = currentDate }) =>
+      Layer.provideMerge(layer, Layer.merge(logTo(log), Layer.succeed(Clock.Clock, MemoryNode.clockOf(now))))
   })

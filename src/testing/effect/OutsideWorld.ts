@@ -5,8 +5,7 @@
  * source line. Without this error the test would hang, because simulated time does not pass during
  * such a wait.
  */
-import type { Scheduler } from "effect"
-import { Fiber, FiberRef } from "effect"
+import { Fiber, FiberRef, type Scheduler } from "effect"
 import { createHook } from "node:async_hooks"
 import timers from "node:timers"
 import timersPromises from "node:timers/promises"

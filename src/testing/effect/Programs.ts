@@ -3,8 +3,7 @@
  * client. If a process crashes, its programs end without running finalizers. If a process is asked
  * to stop, it first interrupts its programs, so that finalizers can use the cache.
  */
-import type { Duration } from "effect"
-import { Context, Effect, Exit, Random, Runtime, RuntimeFlags, Scope } from "effect"
+import { Clock, Context, type Duration, Effect, Exit, Random, Runtime, RuntimeFlags, Scope } from "effect"
 import * as TestClocks from "../../api/TestClocks.js"
 import type { ClientHost } from "../../sim/clients/ClientHost.js"
 import type { Host } from "../../sim/cluster/Host.js"
@@ -68,7 +67,7 @@ export class Programs {
     const { scheduler, scope } = host.process!
     OutsideWorld.surround(scheduler, { ...this.#options, clock: host.clock.service })
     const build = this.#setting.provide().pipe(
-      Scope.extend(scope),
+      Scope.provide(scope),
       Effect.map((services) => {
         // `services` has either the cache or a custom state machine, but the cast claims both. If a
         // program requires the missing service, Effect reports that at run time.
@@ -76,7 +75,7 @@ export class Programs {
         this.#options.running()
       })
     )
-    Runtime.runFork(Runtime.defaultRuntime)(this.#inside(build), { scheduler, immediate: false })
+    Effect.runForkWith(Runtime.defaultRuntime)(this.#inside(build), { scheduler, immediate: false })
   }
 
   processEnded(): void {
@@ -94,13 +93,13 @@ export class Programs {
    */
   start<A, E, R>(
     program: Effect.Effect<A, E, R | Provided>,
-    caller: Runtime.Runtime<R>,
+    caller: Context.Context<R>,
     ended: (exit?: Exit.Exit<A, E>) => void
   ): () => void {
     const { scheduler, scope } = this.host.process!
     const context = Context.merge(caller.context, this.#services!)
     const runtime = Runtime.make({ context, fiberRefs: caller.fiberRefs, runtimeFlags })
-    const fiber = Runtime.runFork(runtime)(this.#inside(program), {
+    const fiber = Effect.runForkWith(runtime)(this.#inside(program), {
       scheduler,
       scope,
       immediate: false
@@ -110,7 +109,7 @@ export class Programs {
     fiber.addObserver((exit) => {
       // When a process is asked to stop, it interrupts its programs before it ends. Do not call
       // `ended` for this interruption: `processEnded` calls it when the process has ended.
-      const isStopped = Exit.isInterrupted(exit) && this.host.status === "Stopping"
+      const isStopped = Exit.hasInterrupts(exit) && this.host.status === "Stopping"
       if (!isStopped && this.#ends.delete(processEnded)) ended(exit)
     })
     return () => fiber.unsafeInterruptAsFork(fiber.id())
@@ -128,8 +127,8 @@ export class Programs {
         Effect.acquireUseRelease(count(1), () => service.sleep(duration), () => count(-1))
     }
     return effect.pipe(
-      Effect.withClock(clock),
-      Effect.withRandom(Random.make(seed)),
+      Effect.provideService(Clock.Clock, clock),
+      Effect.provideService(Random.Random, Random.make(seed)),
       Effect.annotateLogs("node", id)
     )
   }

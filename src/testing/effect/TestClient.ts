@@ -2,7 +2,7 @@
  * A machine of a test that has no node. Its programs get `RaftCache` from a client, as with
  * `RaftCache.layerClient`.
  */
-import { Effect, Layer, Logger, Schedule } from "effect"
+import { Clock, Effect, Layer, Logger, Schedule } from "effect"
 import * as ClientService from "../../cache/ClientService.js"
 import { ClientNetwork } from "../../service/ClientNetwork.js"
 import { ClientHost } from "../../sim/clients/ClientHost.js"
@@ -40,7 +40,7 @@ export const make = (
       Effect.provide(Logger.replace(Logger.defaultLogger, logger)),
       Effect.provideService(ClientNetwork, links.of(host)),
       // The client's own timers never end, and must not hide that a test is stuck.
-      Effect.withClock(host.clock.service)
+      Effect.provideService(Clock.Clock, host.clock.service)
     )
   const programs = programsOf({ host, provide, hasTimers: () => false })
   world.timeline.at(0, NO_NODE, "start", () => host.start())

@@ -3,7 +3,7 @@
  * so that a test may also use the nodes as servers. `open` applies its options to that node, and
  * the node stops when all that have opened it have closed it.
  */
-import { Effect, ExecutionStrategy, Exit, Layer, Scope } from "effect"
+import { Effect, Exit, Layer, Scope } from "effect"
 import { Invalid } from "../../cache/CacheError.js"
 import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
 import type * as NodeOptions from "../../live/NodeOptions.js"
@@ -28,10 +28,10 @@ const nameOf = (machine: string | undefined): string =>
 
 /** A simulated node that has stopped would not answer at all. */
 const whileOpen = (
-  node: Node["Type"],
+  node: Node["Service"],
   process: SimProcess,
   isOpen: () => boolean
-): Node["Type"] => {
+): Node["Service"] => {
   const isRefused = (answer: (refusal: Refused) => void): boolean => {
     process.checkClient()
     if (isOpen()) process.parts.requested(process)
@@ -53,7 +53,7 @@ export class EmbeddedNodes {
   readonly #core: ClusterCore
   readonly #history: History
   /** The scopes of those that have the node of a process open. */
-  readonly #users = new WeakMap<SimProcess, Set<Scope.CloseableScope>>()
+  readonly #users = new WeakMap<SimProcess, Set<Scope.Closeable>>()
   /** They hold for all nodes: those of the leader decide, and nobody may have opened that. */
   #limits: Partial<Pick<Settings, "memory" | "scriptTimeLimitMillis">> = {}
 
@@ -84,13 +84,13 @@ export class EmbeddedNodes {
         `replicate ${nameOf(replicas.machine)}. Set the option machine of the test accordingly`
       return Layer.fail(new Invalid({ message }))
     }
-    return Layer.scopedContext(Effect.gen(this, function*() {
+    return Layer.effectContext(Effect.gen(this, function*() {
       this.isUsed = true
       const users = this.#users.get(process) ?? new Set()
       this.#users.set(process, users)
       const stop = this.#stop(machine, node, process)
       yield* this.#applyTimeouts(node, settings, users, stop)
-      const scope = yield* Scope.fork(yield* Effect.scope, ExecutionStrategy.sequential)
+      const scope = yield* Scope.fork(yield* Effect.scope, "sequential")
       users.add(scope)
       const leave = Effect.suspend(() =>
         users.delete(scope) && users.size === 0 ? stop : Effect.void
@@ -102,7 +102,7 @@ export class EmbeddedNodes {
       }
       this.#applyLimits(settings)
       const own = whileOpen(this.#core.recorded(node, node.number), process, () => users.has(scope))
-      return yield* Scope.extend(replicas.provide(own, node.replica!.machine, settings), scope)
+      return yield* Scope.provide(replicas.provide(own, node.replica!.machine, settings), scope)
     }))
   }
 
@@ -110,7 +110,7 @@ export class EmbeddedNodes {
   #applyTimeouts(
     node: Host,
     { electionTimeoutMillis, heartbeatMillis, requestTimeoutMillis }: Settings,
-    users: ReadonlySet<Scope.CloseableScope>,
+    users: ReadonlySet<Scope.Closeable>,
     stop: Effect.Effect<void>
   ): Effect.Effect<void> {
     const wanted = { electionTimeoutMillis, heartbeatMillis, requestTimeoutMillis } as Timeouts
@@ -118,7 +118,7 @@ export class EmbeddedNodes {
     if (isSame(wanted, usual) || isSame(wanted, node.timeouts ?? usual)) return Effect.void
     node.timeouts = wanted
     const closed = Effect.forEach([...users], (scope) => Scope.close(scope, Exit.void))
-    return Effect.zipRight(closed, stop)
+    return Effect.andThen(closed, stop)
   }
 
   #applyLimits({ memory, scriptTimeLimitMillis = DEFAULT_TIME_LIMIT_MILLIS }: Settings): void {
@@ -144,7 +144,7 @@ export class EmbeddedNodes {
   }
 
   #until(process: SimProcess, isDone: () => boolean): Effect.Effect<void> {
-    return Effect.async((resume) => {
+    return Effect.callback((resume) => {
       const done = () => void process.post(() => resume(Effect.void))
       return Effect.sync(this.#core.when(() => isDone() || undefined, done))
     })

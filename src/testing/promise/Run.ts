@@ -60,7 +60,7 @@ export class Run {
     this.settings = settings
     this.core = new ClusterCore({ ...settings, seed, record: undefined }, (number) => ({
       program: (node, { store }) =>
-        Effect.zipRight(
+        Effect.andThen(
           store === undefined ? Effect.void : this.ports.serve(number, node, store),
           Effect.addFinalizer(() => this.machines[number]!.nodeStops)
         ),

@@ -137,7 +137,7 @@ export class SimMachine {
   }
 
   /** A finalizer of the node, which stops after the application. */
-  readonly nodeStops: Effect.Effect<void> = Effect.async((resume) => {
+  readonly nodeStops: Effect.Effect<void> = Effect.callback((resume) => {
     const process = this.#process
     if (process === undefined || this.isNodeClosed) return resume(Effect.void)
     process.finalizers.add(() => resume(Effect.void))

@@ -128,8 +128,8 @@ export class SimProcess {
     this.pid = dice.between(2, 2 ** 22)
     this.startedMicros = parts.world.nowMicros
     const { clock } = this.surroundings
-    this.originMillis = clock.unsafeCurrentTimeMillis() -
-      Number(clock.unsafeCurrentTimeNanos() / 1_000_000n)
+    this.originMillis = clock.currentTimeMillisUnsafe() -
+      Number(clock.currentTimeNanosUnsafe() / 1_000_000n)
   }
 
   get isTest(): boolean {

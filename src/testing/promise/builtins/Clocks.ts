@@ -47,7 +47,7 @@ const replaceFormats = (route: Route, define: Define): void => {
 export const replace = (route: Route, replaceAlways: Replace, define: Define): void => {
   // The class itself, which a module may have kept.
   const { constructor } = Date.prototype
-  route(constructor, "now", ({ surroundings }) => surroundings.clock.unsafeCurrentTimeMillis())
+  route(constructor, "now", ({ surroundings }) => surroundings.clock.currentTimeMillisUnsafe())
   replaceAlways(Date.prototype, "constructor", () => Date)
   replaceFormats(route, define)
   route(
