@@ -115,24 +115,8 @@ export const spanOptions = (prefix: string, count: number) => ({
   attributes: { "raftcache.prefix": prefix, "raftcache.ids": count }
 })
 
-/** The option of `cached` by which `raftcache/effect4` gets the metrics. Not for applications. */
-export const meter: unique symbol = Symbol.for("raftcache/meter")
-
 /** One call of `load` or `loadMany`. */
 export interface Load {
   /** Says how to end it when its callers have gone. Its result then counts for nothing. */
   abortWith(abort: () => void): void
 }
-
-/** A call of `raftcache/effect4`, which needs no signals, and knows in which load it runs. */
-export interface Caller {
-  readonly parent: Load | undefined
-  /** Is set by the call. After it, the result of the call means nothing. */
-  leave?: (() => void) | void
-}
-
-/** The `Caller`, as an option of `get` and in the context of its loads. Not for applications. */
-export const caller: unique symbol = Symbol.for("raftcache/caller")
-
-/** The `Load`, in the second argument of a load that has a `Caller`. */
-export const load: unique symbol = Symbol.for("raftcache/load")

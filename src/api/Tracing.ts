@@ -11,16 +11,6 @@ export const failureOf = (code: string): Failure => Object.assign(new Error(code
 /** Is called when a request begins. Returns what is called when it has ended. */
 export type Observer = (command: string) => (failure: Failure | undefined) => void
 
-/**
- * The option of a call of `raftcache/promise` by which `raftcache/effect4` makes spans of its
- * requests. Not for applications.
- */
-export const observer: unique symbol = Symbol.for("raftcache/observer")
-
-export interface Observed {
-  readonly [observer]?: Observer | undefined
-}
-
 /** The attributes are those of OpenTelemetry's conventions for databases. */
 export const spanOptions = (command: string) => ({
   kind: "client" as const,

@@ -2,16 +2,16 @@
  * The service `RaftCache`, and the types of its requests. The functions of this folder require
  * nothing but this service, so an effect that calls any number of them has only one requirement.
  */
-import { Context, type Duration, type Effect, type Option, type Result, type Scope, type Stream } from "effect"
-import type * as Interfaces from "../api/Interfaces.js"
+import type { Duration, Effect, Option } from "effect"
+import { Context } from "effect"
+import type { CompareAndSet, Entry, ReadMode, Revision, Value } from "../api/Data.js"
 import type * as Options from "../api/Options.js"
 import type { Membership, Removed, Status } from "../node/Node.js"
 import type * as Members from "../service/Members.js"
 import type { StorageError } from "../service/Storage.js"
 import type * as Errors from "./CacheError.js"
 
-export type { CompareAndSet, Entry, Revision, Value } from "../api/Data.js"
-export { node } from "../api/Interfaces.js"
+export type { CompareAndSet, Entry, Revision, Value }
 
 /** A duration of Effect, or a text such as `"5m"`. */
 export type DurationInput = Duration.Input | Options.ShortDuration
@@ -39,32 +39,105 @@ export interface MembersChange {
   readonly expected?: Membership["index"]
 }
 
-/** The types with which the interfaces of api/Interfaces.ts become those of Effect 3. */
-export interface Types extends Interfaces.Types {
-  Effect: Effect.Effect<this["A"], this["E"], this["R"]>
-  Stream: Stream.Stream<this["A"], this["E"], this["R"]>
-  Either: Result.Result<this["A"], this["E"]>
-  Option: Option.Option<this["A"]>
-  Duration: Duration.Duration
-  DurationInput: DurationInput
-  Scope: Scope.Scope
-  RaftCache: RaftCache
-  TtlOption: TtlOption
-  WriteOptions: WriteOptions
-  Status: Status
-  Membership: Membership
-  MembersChange: MembersChange
-  ReadError: ReadError
-  WriteError: WriteError
-  StopError: StorageError | Removed
-  Invalid: Errors.Invalid
-  Unavailable: Errors.Unavailable
-  Undecodable: Errors.Undecodable
-  MessagesLost: Errors.MessagesLost
-}
+/**
+ * The name of the field through which the functions of this package reach the node. A service that
+ * an application makes for its own tests may omit the field.
+ */
+export const node = "~raftcache/node"
 
 /** What the service `RaftCache` offers. */
-export interface Service extends Interfaces.Service<Types> {}
+export interface Service {
+  /**
+   * Returns the value of a key as UTF-8 text, or `None` if the key does not exist. Fails with
+   * `Invalid` if it holds another type than a string.
+   *
+   * `reads` says how current the value must be. Default: what `withRequestOptions` says, or else
+   * the layer's option `reads`, which is `linearizable` unless set.
+   */
+  readonly get: (key: string, reads?: ReadMode) => Effect.Effect<Option.Option<string>, ReadError>
+  /** Like `get`, but returns the value as bytes, with the revision that `compareAndSet` expects. */
+  readonly getEntry: (
+    key: string,
+    reads?: ReadMode
+  ) => Effect.Effect<Option.Option<Entry>, ReadError>
+  /**
+   * Sets the value of a key, and replaces any old value, regardless of its type. Returns the new
+   * revision. A key may have up to 64 KiB, a value up to 8 MiB.
+   *
+   * ```ts
+   * yield* cache.set("session:1", "ann", { ttl: "30 minutes" })
+   * ```
+   */
+  readonly set: (
+    key: string,
+    value: Value,
+    options?: WriteOptions
+  ) => Effect.Effect<Revision, WriteError>
+  /**
+   * Deletes a key. Returns whether it was deleted. With `ifRevision`, it is deleted only if it
+   * still has that revision.
+   */
+  readonly delete: (
+    key: string,
+    options?: { readonly ifRevision?: Revision | undefined }
+  ) => Effect.Effect<boolean, WriteError>
+  /**
+   * Sets the value of a key only if the key still has the revision `expected`. With 0 the value is
+   * set only if the key does not exist.
+   */
+  readonly compareAndSet: (
+    key: string,
+    expected: Revision,
+    value: Value,
+    options?: WriteOptions
+  ) => Effect.Effect<CompareAndSet, WriteError>
+  /**
+   * Adds the whole number `by` (default 1) to the value of a key and returns the result. An absent
+   * key counts as 0. Fails with `Invalid` if the value is not a 64-bit integer or the result would
+   * not be one. The returned number is exact up to 2^53.
+   *
+   * Sets the TTL of the key to `ttl` only if the key has no TTL. So the first call begins the time
+   * window of a rate limit, and later calls do not extend the window:
+   *
+   * ```ts
+   * const requests = yield* cache.increment(`requests:${client}`, 1, { ttl: "1 minute" })
+   * ```
+   */
+  readonly increment: (
+    key: string,
+    by?: number,
+    options?: TtlOption
+  ) => Effect.Effect<number, WriteError>
+  /**
+   * The state of this node: its role, term, leader and position in the log. A client asks the node
+   * that it uses, and dies if it gets no answer.
+   */
+  readonly status: Effect.Effect<Status>
+  /**
+   * The metrics of this node, in the text format of Prometheus. A client has only those of its near
+   * cache and of `cached`.
+   */
+  readonly metrics: Effect.Effect<string>
+  /** The members of the cluster, as known to this node. */
+  readonly members: Effect.Effect<Membership>
+  /**
+   * Adds and removes members in one change. If the leader changes or does not answer, the request
+   * is sent again, but the change is made at most once. Added nodes are learners until they have
+   * caught up, and then become voters automatically.
+   *
+   * Returns the `Membership.index` at which the change takes effect. Fails with `Invalid` if the
+   * change was refused; the members are then unchanged, and `message` says why. A client cannot
+   * change the members.
+   */
+  readonly changeMembers: (change: MembersChange) => Effect.Effect<number, WriteError>
+  /**
+   * Never succeeds. Fails when this node's disk fails, or when the cluster has removed this node,
+   * which has then stopped. Is interrupted when the node is closed.
+   */
+  readonly stopped: Effect.Effect<never, StorageError | Removed>
+  /** The node. Functions of this package, such as `getMany`, need this field. */
+  readonly [node]?: unknown
+}
 
 /**
  * The cache as an Effect service. `layer`, `layerClient` and `layerMemory` provide it.

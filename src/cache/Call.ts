@@ -132,9 +132,12 @@ export const run = <A, E extends Traces.Tagged>(
   const { finish, request } = checked.success
   return Effect.withFiber((fiber) => {
     const direct = request.now?.(requests, mode.success ?? RequestOptions.optionsOf(fiber).reads)
-    if (direct !== undefined) return finish(direct)
+    if (direct !== undefined) return Effect.fromResult(finish(direct))
     const sent = send(requests, request, mode.success)
-    return Effect.flatMap(Traces.traced(() => request.name(), sent), finish)
+    return Effect.flatMap(
+      Traces.traced(() => request.name(), sent),
+      (reply) => Effect.fromResult(finish(reply))
+    )
   })
 }
 

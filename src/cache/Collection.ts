@@ -1,217 +1,90 @@
 /** Keys with a common prefix, whose values have a schema and are stored as JSON. */
-import { Chunk, Effect, Option, Predicate, Result, type Schema, Stream } from "effect"
-import type * as Interfaces from "../api/Interfaces.js"
+import type { Effect, Option, Result, Scope, Stream } from "effect"
+import type { Change, ReadMode, Revision } from "../api/Data.js"
 import type * as Options from "../api/Options.js"
-import * as Arguments from "./Arguments.js"
+import type { ChangesOptions } from "../api/Options.js"
 import type { Invalid, Undecodable } from "./CacheError.js"
-import type { DurationInput, Types, WriteOptions } from "./CacheService.js"
-import { RaftCache } from "./CacheService.js"
-import * as Call from "./Call.js"
-import * as CallOptions from "./CallOptions.js"
-import type { Change } from "./Changes.js"
-import * as Changes from "./Changes.js"
-import type { Codec } from "./CollectionCodec.js"
-import * as CollectionCodec from "./CollectionCodec.js"
-import * as GetOrSet from "./GetOrSet.js"
-import * as KeyRequests from "./KeyRequests.js"
-import * as Keys from "./Keys.js"
-import * as Modifications from "./Modifications.js"
-import * as StoredJson from "./StoredJson.js"
-import type * as Traces from "./Traces.js"
+import type {
+  DurationInput,
+  RaftCache,
+  ReadError,
+  TtlOption,
+  WriteError,
+  WriteOptions
+} from "./CacheService.js"
+import * as CollectionCalls from "./CollectionCalls.js"
+import type { GetOrSetOptions } from "./GetOrSet.js"
+import type { SchemaOf } from "./Schemas.js"
+import * as Schemas from "./Schemas.js"
 import type { Transaction } from "./Transaction.js"
-import * as ValueCalls from "./ValueCalls.js"
-
-/** A schema that decodes values to `A` and needs no services. */
-export type SchemaOf<A> = Schema.Schema.AnyNoContext & { readonly Type: A }
 
 /** Options of `collection`. */
 export interface CollectionOptions<A> extends Options.Collection<DurationInput, SchemaOf<A>> {}
 
+type Read<A> = Effect.Effect<A, ReadError | Undecodable, RaftCache>
+type Streamed<A> = Stream.Stream<A, ReadError | Undecodable, RaftCache>
+type Write<A, E = never> = Effect.Effect<A, WriteError | E, RaftCache>
+
 /**
  * The requests for the values of a collection. Keys are given without the prefix of the collection.
  */
-export interface Collection<A>
-  extends Interfaces.Collection<Types, A, Transaction, GetOrSet.GetOrSetOptions<A>>
-{}
-
-const checkPrefix = (prefix: unknown): Result.Result<string, Invalid> =>
-  typeof prefix === "string" ? Result.succeed(prefix) : Arguments.invalid(
-    `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
-  )
-
-const lookUpAll = <A>(
-  names: ReadonlyArray<string>,
-  read: (name: string) => (text: Option.Option<string>) => Result.Result<A, Undecodable>
-) =>
-  Call.andThen(
-    KeyRequests.textsLookup(names),
-    (texts) => Result.all(texts.map((text, at) => read(names[at]!)(text)))
-  )
-
-/** Checks the arguments of a collection's functions, and converts them to those of the cache's. */
-export const makeConverter = <A>(schema: SchemaOf<A>, given: CollectionOptions<A>) => {
-  const options = CallOptions.check(given, CallOptions.collection)
-  const { prefix = "", ttl } = Result.getOrElse(options, (): Partial<typeof given> => ({}))
-  const codec = CollectionCodec.make(schema, Result.getOrElse(options, () => ({})))
-  // Wrong options fail each request, and not the start of the application.
-  const checked = Result.flatMap(options, ({ prefix }) => checkPrefix(prefix))
-  /** The key in the cache. */
-  const nameOf = (key: string): Result.Result<string, Invalid> =>
-    Result.zipWith(checked, Arguments.name("the key", key), (prefix, key) => prefix + key)
-  const encode = (name: string, value: A) =>
-    Result.mapError(
-      codec.encode(value),
-      (error) =>
-        Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)(error)
-    )
-  /** Does without `Result.gen`, which would take longer than to encode a small value. */
-  const write = (key: string, value: A, given?: WriteOptions) =>
-    Result.flatMap(
-      Result.all([nameOf(key), CallOptions.check(given, CallOptions.write)]),
-      ([name, own]) => {
-        const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
-        return Result.map(encode(name, value), (stored) => ({
-          name,
-          options,
-          text: stored.text,
-          stored
-        }))
-      }
-    )
-  const read = (key: string) => (text: Option.Option<string>) =>
-    Option.match(text, {
-      onNone: () => Result.succeed(Option.none<A>()),
-      onSome: (text) => Result.map(codec.decode(key, text), Option.some)
-    })
-  const getOrSetCall = (key: string, given: Partial<GetOrSet.GetOrSetOptions<A>> | undefined) =>
-    Result.gen(function*() {
-      const name = yield* nameOf(key)
-      const own = yield* CallOptions.check(given, CallOptions.getOrSet)
-      return yield* GetOrSet.callOf(
-        name,
-        { ttl: own.ttl ?? ttl ?? Infinity, staleFor: own.staleFor, maxWait: own.maxWait },
-        {
-          encode: (value: A) => encode(name, value),
-          decode: (text) => codec.decode(key, text),
-          isOlder: codec.isOlder
-        }
-      )
-    })
-  return {
-    ...codec,
-    getOrSetCall,
-    nameOf,
-    prefix,
-    read,
-    ttl,
-    write,
-    valueLookup: (key: string) =>
-      Call.andThen(Result.flatMap(nameOf(key), KeyRequests.textLookup), read(key)),
-    valuesLookup: (keys: Iterable<string>) =>
-      Result.flatMap(
-        Arguments.keys(keys, nameOf),
-        (names) => lookUpAll(names, (name) => read(name.slice(prefix.length)))
-      )
+export interface Collection<A> {
+  readonly get: (key: string, reads?: ReadMode) => Read<Option.Option<A>>
+  /** Returns the values as they are at one moment, in the order of `keys`. */
+  readonly getMany: (keys: ReadonlyArray<string>, reads?: ReadMode) => Read<Array<Option.Option<A>>>
+  readonly set: (key: string, value: A, options?: WriteOptions) => Write<Revision>
+  /** Sets a key only if it does not exist. Returns whether it was set. */
+  readonly setIfAbsent: (key: string, value: A, options?: TtlOption) => Write<boolean>
+  /** Sets several keys atomically, and returns their common revision. At most 9 MiB. */
+  readonly setMany: (
+    entries: Iterable<readonly [key: string, value: A, options?: WriteOptions]>
+  ) => Write<Revision>
+  /** Returns whether the key existed. */
+  readonly delete: (key: string) => Write<boolean>
+  /**
+   * Returns the value and sets its TTL to `ttl`, by default to the TTL of the collection. If
+   * neither is set, the key keeps its TTL.
+   */
+  readonly getAndTouch: (
+    key: string,
+    ttl?: DurationInput
+  ) => Write<Option.Option<A>, Undecodable>
+  /**
+   * Replaces an existing value, keeps its TTL, and returns the new value. `change` runs again if
+   * another request changes the key meanwhile. Concurrent calls on one key share a write.
+   */
+  readonly modify: (
+    key: string,
+    change: (value: A) => A
+  ) => Write<Option.Option<A>, Undecodable>
+  /**
+   * Returns a value, or computes and stores it, as `RaftCache.getOrSet` does. The default of `ttl`
+   * is the TTL of the collection. If the stored value cannot be decoded, a new value is computed
+   * and returned. The new value is stored only if the stored value has a lower version.
+   */
+  readonly getOrSet: <E, R>(
+    key: string,
+    make: Effect.Effect<A, E, R>,
+    options?: Partial<GetOrSetOptions<A>>
+  ) => Effect.Effect<A, E | WriteError, Exclude<R, Scope.Scope> | RaftCache>
+  /**
+   * Returns the collection's keys and values, unordered. With `prefix`, returns only keys that
+   * begin with it. Scans the whole cache, as `Keys.withPrefix` does.
+   */
+  readonly entries: (prefix?: string) => Streamed<readonly [key: string, value: A]>
+  /** Returns the changes of all keys of the collection. See `Keys.changes`. */
+  readonly changes: (options?: ChangesOptions) => Streamed<Change<A>>
+  /** Gives access to the values within a transaction. */
+  readonly in: (tx: Transaction) => {
+    readonly get: (key: string) => Result.Result<Option.Option<A>, Undecodable>
+    readonly set: (
+      key: string,
+      value: A,
+      options?: WriteOptions
+    ) => Result.Result<void, Invalid>
+    readonly delete: (key: string) => void
   }
 }
-
-type Converter<A> = ReturnType<typeof makeConverter<A>>
-
-/** The writes that are one request. */
-export const callsOf = <A>({ nameOf, read, write }: Converter<A>) => ({
-  set: (key: string, value: A, given?: WriteOptions) =>
-    Result.flatMap(write(key, value, given), (it) => KeyRequests.set(it.name, it.text, it.options)),
-  setIfAbsent: (key: string, value: A, given?: WriteOptions) =>
-    Result.flatMap(
-      write(key, value, given),
-      ({ name, options, text }) => ValueCalls.setIfAbsent(name, text, options)
-    ),
-  setMany: (entries: Parameters<Collection<A>["setMany"]>[0]) =>
-    Result.flatMap(
-      Arguments.entries(entries, write),
-      (writes) => ValueCalls.setMany(writes.map(({ name, options, text }) => [name, text, options]))
-    ),
-  delete: (key: string) => Result.flatMap(nameOf(key), (name) => KeyRequests.remove(name)),
-  getAndTouch: (key: string, ttl: DurationInput) =>
-    Call.andThen(
-      Result.flatMap(nameOf(key), (name) => ValueCalls.getAndTouch(name, ttl)),
-      read(key)
-    )
-})
-
-const inside = <A>({ nameOf, read, write }: Converter<A>): Collection<A>["in"] => (tx) => ({
-  get: (key) => read(key)(tx.get(Arguments.orThrow(nameOf(key)))),
-  set: (key, value, given) =>
-    Result.map(write(key, value, given), ({ name, options, text }) => tx.set(name, text, options)),
-  delete: (key) => tx.delete(Arguments.orThrow(nameOf(key)))
-})
-
-const changeOf =
-  <A>(
-    { read, write }: Converter<A>,
-    key: string,
-    name: string,
-    change: (value: A) => A
-  ): Modifications.Change<Option.Option<A>, Invalid | Undecodable> =>
-  (stored) =>
-    Result.gen(function*() {
-      const entry = yield* KeyRequests.entryOf(name, stored)
-      const before = yield* read(key)(Option.map(entry, KeyRequests.textOf))
-      if (Option.isNone(before)) return { result: before }
-      const changed = change(before.value)
-      if (Predicate.isPromiseLike(changed)) {
-        // Prevent an unhandled rejection: the result of this promise is not used.
-        changed.then(undefined, () => {})
-        return yield* Arguments.invalid(ASYNCHRONOUS)
-      }
-      const { stored: { text, value } } = yield* write(key, changed, { keepTtl: true })
-      return { result: Option.some(value), value: yield* Arguments.value(text) }
-    })
-
-export const modifyCall = <A>(converter: Converter<A>, key: string, change: (value: A) => A) =>
-  Result.flatMap(
-    Result.flatMap(Arguments.callback("the change", change), () => converter.nameOf(key)),
-    (name) =>
-      Result.map(
-        Arguments.key(name),
-        (checked) => Modifications.call(checked, changeOf(converter, key, name, change))
-      )
-  )
-
-const ASYNCHRONOUS = "the function of `modify` returned a promise, but it must be synchronous. " +
-  "Wait for other systems before or after the call"
-
-const entriesOf = <A>(
-  prefix: string,
-  begin: string,
-  getMany: Collection<A>["getMany"]
-): ReturnType<Collection<A>["entries"]> =>
-  Keys.withPrefix(begin).pipe(
-    Stream.map((key) => key.slice(prefix.length)),
-    Stream.mapChunksEffect((chunk) => {
-      const keys = Chunk.toReadonlyArray(chunk)
-      return Effect.map(
-        getMany(keys),
-        (values) =>
-          Chunk.fromIterable(
-            values.flatMap((value, at) =>
-              Option.isSome(value) ? [[keys[at]!, value.value] as const] : []
-            )
-          )
-      )
-    })
-  )
-
-/** Decodes the value of a change, and removes the prefix from its key. */
-const typed =
-  <A>(prefix: string, decode: Codec<A>["decode"]) =>
-  (change: Change): Result.Result<Change<A>, Undecodable> => {
-    if (change._tag !== "Set" && change._tag !== "Removed") return Result.succeed(change)
-    const key = change.key.slice(prefix.length)
-    return change._tag === "Removed"
-      ? Result.succeed({ ...change, key })
-      : Result.map(decode(key, KeyRequests.textOf(change)), (value) => ({ ...change, key, value }))
-  }
 
 /**
  * Makes a collection of values that have a schema.
@@ -228,54 +101,5 @@ const typed =
  * `version: 2`, the earlier schema as `older: { 1: ... }`, and `write: 1`. Remove `write` in the
  * release after that.
  */
-export const collection = <A, I>(
-  schema: Schema.Schema<A, I>,
-  options: CollectionOptions<A>
-): Collection<A> => fromConverter(makeConverter<A>(schema, options))
-
-export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
-  const { decode, getOrSetCall, nameOf, prefix, read, ttl, valuesLookup, write } = converter
-  const calls = callsOf(converter)
-  const run = <B, E extends Traces.Tagged>(call: Call.Checked<B, E>) => Call.ofService(() => call)
-  // `get`, `set` and `delete` use those of the service, so that they work with a mock.
-  const get: Collection<A>["get"] = (key, reads) =>
-    Effect.flatMap(
-      RaftCache,
-      (cache) =>
-        Effect.flatMap(nameOf(key), (name) => Effect.flatMap(cache.get(name, reads), read(key)))
-    )
-  const getMany: Collection<A>["getMany"] = (keys, reads) =>
-    Call.ofService(() => valuesLookup(keys), reads)
-  return {
-    get,
-    getMany,
-    set: (key, value, given) =>
-      Effect.flatMap(
-        write(key, value, given),
-        ({ name, options, text }) =>
-          Effect.flatMap(RaftCache, (cache) => cache.set(name, text, options))
-      ),
-    setIfAbsent: (key, value, given) => run(calls.setIfAbsent(key, value, given)),
-    setMany: (entries, misplaced?: unknown) =>
-      run(Result.flatMap(Arguments.afterEntries(misplaced), () => calls.setMany(entries))),
-    delete: (key) =>
-      Effect.flatMap(
-        nameOf(key),
-        (name) => Effect.flatMap(RaftCache, (cache) => cache.delete(name))
-      ),
-    entries: (begin = "") =>
-      Stream.unwrap(Effect.map(nameOf(begin), (name) => entriesOf(prefix, name, getMany))),
-    changes: (given) =>
-      Stream.unwrap(
-        Effect.map(
-          nameOf(""),
-          (name) => Stream.flatMap(Changes.changes(name, given), typed(prefix, decode))
-        )
-      ),
-    getAndTouch: (key, given = ttl) =>
-      given === undefined ? get(key) : run(calls.getAndTouch(key, given)),
-    modify: (key, change) => run(modifyCall(converter, key, change)),
-    getOrSet: (key, make, given) => GetOrSet.getOrSetWith(() => getOrSetCall(key, given), make),
-    in: inside(converter)
-  }
-}
+export const collection = <A>(schema: SchemaOf<A>, options: CollectionOptions<A>): Collection<A> =>
+  CollectionCalls.fromConverter(CollectionCalls.converterOf(Schemas.toStored, schema, options))

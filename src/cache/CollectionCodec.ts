@@ -3,12 +3,15 @@
  * on, the version precedes the JSON, as in `2;{"name":"Ann"}`. No JSON text begins like that, so a
  * value without such a prefix has version 1.
  */
-import { Result, Schema } from "effect"
+import { Result } from "effect"
+import type * as Shared from "../api/Options.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
 import { Undecodable } from "./CacheError.js"
-import type { CollectionOptions, SchemaOf } from "./Collection.js"
+import type { DurationInput } from "./CacheService.js"
 import * as StoredJson from "./StoredJson.js"
+
+export type Options<A> = Shared.Collection<DurationInput, StoredJson.Schema<A>>
 
 export interface Codec<A> {
   readonly encode: (value: A) => Result.Result<StoredJson.Stored<A>, Invalid>
@@ -22,33 +25,24 @@ const FIRST = 1
 /** Matches a stored value of version 2 or higher: `<version>;<JSON>`. */
 const VERSIONED = /^(\d+);([^]*)$/
 
-/** The left side says what is wrong. `Schema.parseJson` takes longer than a small schema itself. */
-const decoderOf = <A>(schema: SchemaOf<A>): (json: string) => Result.Result<A, string> => {
-  const decode = schema.ast === Schema.Unknown.ast
-    ? (data: unknown) => Result.succeed(data as A)
-    : Schema.decodeUnknownResult(schema)
-  return (json) =>
-    Result.flatMap(
-      Result.try({ try: (): unknown => JSON.parse(json), catch: String }),
-      (data) => Result.mapError(decode(data), StoredJson.issuesOf)
-    )
-}
-
-export const make = <A>(newest: SchemaOf<A>, options: Partial<CollectionOptions<A>>): Codec<A> => {
+export const make = <A>(newest: StoredJson.Schema<A>, options: Partial<Options<A>>): Codec<A> => {
   const { older = {}, prefix, version = FIRST, write = version } = options
-  const schemas: { readonly [version: number]: SchemaOf<A> } = { ...older, [version]: newest }
+  const schemas: { readonly [version: number]: StoredJson.Schema<A> } = {
+    ...older,
+    [version]: newest
+  }
   const written = schemas[write]
   if (written === undefined) {
     throw new Error(
       `collection ${prefix}: \`write\` is ${write}, but there is no schema for that version`
     )
   }
-  const encode = StoredJson.encodeEither<A, unknown>(written)
+  const encode = StoredJson.encoderOf(written)
   const mark = write === FIRST ? "" : `${write};`
   const decoders = new Map(
     Object.entries(schemas).map((
       [version, schema]
-    ) => [Number(version), decoderOf(schema)])
+    ) => [Number(version), StoredJson.decoderOf(schema)])
   )
   return {
     encode: (value) =>

@@ -1,12 +1,11 @@
 /** One run of the function of a transaction (Transaction.ts): what it has read, and its writes. */
-import { Duration, Effect, Option, Result } from "effect"
+import { Duration, Option, Result } from "effect"
 import type { Found } from "../access/Access.js"
-import type * as Interfaces from "../api/Interfaces.js"
 import * as Command from "../contract/Command.js"
 import type * as Key from "../contract/Key.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
-import type { Entry, Types, Value, WriteOptions } from "./CacheService.js"
+import type { Entry, Value, WriteOptions } from "./CacheService.js"
 import type { Use } from "./Conflicts.js"
 import * as KeyRequests from "./KeyRequests.js"
 
@@ -15,7 +14,19 @@ import * as KeyRequests from "./KeyRequests.js"
  * as they were at one moment, changed by the transaction's own writes. A call with an invalid
  * argument ends the transaction with `Invalid`.
  */
-export interface Transaction extends Interfaces.Transaction<Types> {}
+export interface Transaction {
+  /** The time by this node's clock, in milliseconds since 1970. */
+  readonly now: number
+  readonly get: (key: string) => Option.Option<string>
+  /** Returns a key's value, and its revision before the transaction: 0 if the key did not exist. */
+  readonly getEntry: (key: string) => Option.Option<Entry>
+  /** Returns the remaining time to live, which is infinite if the key does not expire. */
+  readonly ttl: (key: string) => Option.Option<Duration.Duration>
+  readonly set: (key: string, value: Value, options?: WriteOptions) => void
+  readonly delete: (key: string) => void
+  /** Sends a message if the transaction succeeds. */
+  readonly publish: (channel: string, message: Value) => void
+}
 
 /** The keys at one moment. */
 export type View = (key: Key.Key) => Found | undefined
@@ -111,7 +122,7 @@ export class Draft implements Transaction {
 
 export type Body<A, E> = (tx: Transaction) => Result.Result<A, E>
 
-const NO_RESULT = "the function of a transaction did not return an Either. It must be " +
+const NO_RESULT = "the function of a transaction did not return a Result. It must be " +
   "synchronous, and return Result.succeed(result), or Result.fail(error) to write nothing"
 
 export interface Run<A, E> {
@@ -124,7 +135,7 @@ export const run = <A, E>(body: Body<A, E>, view: View, now: number): Run<A, E> 
   const draft = new Draft(view, now)
   try {
     const result = body(draft)
-    return { draft, result: Effect.isEffect(result) ? result : Arguments.invalid(NO_RESULT) }
+    return { draft, result: Result.isResult(result) ? result : Arguments.invalid(NO_RESULT) }
   } catch (error) {
     if (error instanceof Invalid) return { draft, result: Result.fail(error) }
     throw error

@@ -92,10 +92,9 @@ export const isOne = (reply: EncodedReply.Decoded | undefined): boolean =>
 export const compareAndSet = (
   ...[name, expected, value, options]: Parameters<Service["compareAndSet"]>
 ): Call.Checked<Effect.Success<ReturnType<Service["compareAndSet"]>>, WriteError> =>
-  Result.zipWith(
-    Arguments.revision(expected),
-    Arguments.write(name, value, options),
-    (revision, { key, ttlMillis, words }) =>
+  Result.map(
+    Result.all([Arguments.revision(expected), Arguments.write(name, value, options)]),
+    ([revision, { key, ttlMillis, words }]) =>
       Call.write(
         Requests.ifRevision(key, revision, words),
         ({ answer, index, revision: current = 0 }) =>

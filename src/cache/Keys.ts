@@ -8,7 +8,6 @@ import type { Scanned } from "../access/Access.js"
 import type { Deletion } from "../access/OwnWrites.js"
 import * as PrefixKeys from "../access/PrefixKeys.js"
 import * as Key from "../contract/Key.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
@@ -23,12 +22,12 @@ const STAR = `deletePrefix has deleted nothing, and its prefix ends in "*". A pr
 
 type Found = Scanned["found"][number]
 
-/** All keys that begin with `prefix`, page by page. */
-const pages = (prefix: string): Stream.Stream<ReadonlyArray<Found>, ReadError, RaftCache> =>
+/** All keys that begin with `prefix`, with a chunk for each page. */
+const scan = (prefix: string): Stream.Stream<Found, ReadError, RaftCache> =>
   Stream.unwrap(Effect.gen(function*() {
-    const checked = yield* Arguments.key(prefix)
+    const checked = yield* Effect.fromResult(Arguments.key(prefix))
     const requests = yield* Requests.ofService
-    return Stream.paginateEffect(0, (cursor) =>
+    return Stream.paginate(0, (cursor) =>
       Effect.map(
         PrefixKeys.pageFrom(requests, checked, cursor),
         ({ found, next }) => [found, next === 0 ? Option.none() : Option.some(next)]
@@ -46,7 +45,7 @@ const textOf = ({ key }: Found): string => KeyRequests.textOf({ value: Key.toByt
  * ```
  */
 export const withPrefix = (prefix: string): Stream.Stream<string, ReadError, RaftCache> =>
-  Stream.mapConcat(pages(prefix), (found) => found.map(textOf))
+  Stream.map(scan(prefix), textOf)
 
 /**
  * Returns the number of keys that begin with `prefix`, by default of all keys. Keys that are
@@ -57,7 +56,7 @@ export const withPrefix = (prefix: string): Stream.Stream<string, ReadError, Raf
  * ```
  */
 export const size = (prefix = ""): Effect.Effect<number, ReadError, RaftCache> =>
-  Stream.runFold(pages(prefix), 0, (sum, found) => sum + found.length)
+  Stream.runCount(scan(prefix))
 
 /**
  * Deletes the keys that begin with `prefix`, in steps, and returns how many were deleted. A key
@@ -71,12 +70,12 @@ export const size = (prefix = ""): Effect.Effect<number, ReadError, RaftCache> =
 export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, RaftCache> =>
   Effect.gen(function*() {
     if (prefix === "") return yield* new Invalid({ message: "the prefix is empty" })
-    const checked = yield* Arguments.key(prefix)
+    const checked = yield* Effect.fromResult(Arguments.key(prefix))
     const requests = yield* Requests.ofService
     const isWanted = Latch.makeUnsafe()
     const deleted = yield* Effect.acquireUseRelease(
       Effect.sync(() => requests.ownWrites.deleting(checked, () => isWanted.openUnsafe())),
-      (deletion) => AsyncContext.keep(remove(requests, checked, deletion, isWanted)),
+      (deletion) => remove(requests, checked, deletion, isWanted),
       ({ end }) => Effect.sync(end)
     )
     if (deleted === 0 && prefix.endsWith("*")) yield* requests.mishaps.warnOnce("star", STAR)
@@ -94,7 +93,7 @@ const remove = (
     const latest = yield* PrefixKeys.invalidate(requests, prefix)
     let [deleted, isScanned] = [0, false]
     const count = Effect.map((more: number) => deleted += more)
-    const scan = Effect.map(count(PrefixKeys.remove(requests, prefix, latest)), () => {
+    const scanned = Effect.map(count(PrefixKeys.remove(requests, prefix, latest)), () => {
       isScanned = true
       isWanted.openUnsafe()
     })
@@ -107,6 +106,6 @@ const remove = (
       // The user may lack the permission for EXISTS. The reads then wait for the scan.
       Effect.catchTag("Invalid", () => Effect.void)
     )
-    yield* Effect.all([scan, Effect.interruptible(forReads)], { concurrency: 2 })
+    yield* Effect.all([scanned, forReads], { concurrency: 2 })
     return deleted
   })

@@ -4,8 +4,9 @@
  * node, and with an error if the node was removed or its disk has failed. The time for which a
  * lease is held is such a lifetime, too.
  */
-import { Cause, Effect, Exit, Fiber, Predicate, type Scope } from "effect"
-import * as AsyncContext from "../live/AsyncContext.js"
+import type { Scope } from "effect"
+import { Cause, Effect, Exit, Fiber, Predicate } from "effect"
+import * as Wakeups from "../access/Wakeups.js"
 import * as CacheError from "./CacheError.js"
 import { Unavailable } from "./CacheError.js"
 
@@ -28,9 +29,7 @@ export class Lifetime {
 
   /** Waits for the end. */
   get ended(): Effect.Effect<void> {
-    return AsyncContext.keep(
-      Effect.callback((resume) => Effect.sync(this.onEnd(() => resume(Effect.void))))
-    )
+    return Wakeups.callback((resume) => Effect.sync(this.onEnd(() => resume(Effect.void))))
   }
 
   /**
@@ -57,15 +56,15 @@ export class Lifetime {
     self: Effect.Effect<A, E, R>,
     ending: (end: End) => Effect.Effect<never, E2>
   ): Effect.Effect<A, E | E2, R> {
-    return AsyncContext.keep(Effect.acquireUseRelease(
-      Effect.forkChild(Effect.interruptible(self)),
+    return Effect.acquireUseRelease(
+      Effect.forkChild(self, { startImmediately: true }),
       (fiber) =>
-        Effect.callback<A, E | E2>((resume) => {
+        Wakeups.callback<A, E | E2>((resume) => {
           fiber.addObserver(this.onEnd((end) => resume(ending(end))))
-          fiber.addObserver(() => resume(Fiber.join(fiber)))
+          fiber.addObserver(resume)
         }),
       Fiber.interrupt
-    ))
+    )
   }
 
   /** Ends the lifetime because the application closes the node. */
@@ -97,10 +96,9 @@ export const make = (
 ): Effect.Effect<Lifetime, never, Scope.Scope> =>
   Effect.gen(function*() {
     const lifetime = new Lifetime()
-    yield* Effect.forkScoped(Effect.interruptible(Effect.catchCause(
-      stopped,
-      (cause) => Effect.sync(() => lifetime.finish(stoppedBy(cause)))
-    )))
+    yield* Effect.forkScoped(
+      Effect.catchCause(stopped, (cause) => Effect.sync(() => lifetime.finish(stoppedBy(cause))))
+    )
     yield* Effect.addFinalizer(() => lifetime.close)
     return lifetime
   })
@@ -110,6 +108,6 @@ export const untilClosed = <E>(
   stopped: Effect.Effect<never, E>
 ): Effect.Effect<Effect.Effect<never, E>, never, Scope.Scope> =>
   Effect.map(
-    Effect.forkScoped(Effect.interruptible(stopped)),
-    (fiber) => AsyncContext.keep(Effect.flatten(Fiber.await(fiber)))
+    Effect.forkScoped(stopped),
+    (fiber) => Wakeups.callback<never, E>((resume) => Effect.sync(fiber.addObserver(resume)))
   )

@@ -3,7 +3,6 @@ import { Effect, Result } from "effect"
 import type { Unserved, Withdraw, WriteOutcome, Written } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import * as EncodedReply from "../contract/replies/EncodedReply.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
 import * as CacheError from "./CacheError.js"
@@ -83,12 +82,10 @@ export const replicate = <A>(
   command: Uint8Array,
   applied: (outcome: Written) => Effect.Effect<A, WriteError>
 ): Effect.Effect<A, WriteError> =>
-  RequestOptions.wait<A, WriteError>("Write", (answer) => {
-    const convert = AsyncContext.bind((result: Result.Result<Written, WriteError>) =>
-      answer(Result.match(result, { onFailure: Effect.fail, onSuccess: applied }))
-    )
-    return replicateThen(write, command, convert)
-  })
+  Effect.flatten(RequestOptions.wait<Effect.Effect<A, WriteError>, WriteError>(
+    "Write",
+    (answer) => replicateThen(write, command, (result) => answer(Result.map(result, applied)))
+  ))
 
 export const decoded = (written: Written): Result.Result<Applied, WriteError> => {
   const answer = EncodedReply.read(written.answer)

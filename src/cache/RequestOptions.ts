@@ -1,8 +1,9 @@
 /** The options that an effect has for all of its requests, and the wait that they limit. */
-import { Context, Effect, type Fiber, Result } from "effect"
+import type { Fiber } from "effect"
+import { Context, Effect, Result } from "effect"
 import type { Cancel } from "../access/Access.js"
+import * as Wakeups from "../access/Wakeups.js"
 import type * as Options from "../api/Options.js"
-import * as AsyncContext from "../live/AsyncContext.js"
 import * as CallTimer from "../live/CallTimer.js"
 import * as Arguments from "./Arguments.js"
 import type { DurationInput } from "./CacheService.js"
@@ -25,7 +26,7 @@ export const currentOptions: Effect.Effect<CheckedOptions> = CurrentOptions
 
 /** The same for a caller that has the fiber, which saves a few steps of it. */
 export const optionsOf = (fiber: Fiber.Fiber<unknown, unknown>): CheckedOptions =>
-  Context.get(fiber.currentContext, CurrentOptions)
+  fiber.getRef(CurrentOptions)
 
 /**
  * Sets options for all requests of an effect, including the requests of libraries that do not know
@@ -83,8 +84,8 @@ export type Kind = "Read" | "Write" | "Modification"
  * Begins a request. Returns undefined if it has answered at once. A call that goes on with a
  * further request calls `restart`, because `timeout` limits each of them.
  */
-export type Begin<T, E> = (
-  answer: (result: T) => void,
+export type Begin<A, E> = (
+  answer: (result: Result.Result<A, E>) => void,
   restart: () => void
 ) => Pending<E> | undefined
 
@@ -92,10 +93,10 @@ export type Begin<T, E> = (
  * Begins a request, and answers once: with its result, or with an error when the timer has fired.
  * Unless it has answered at once, it returns a function that ends the wait without an answer.
  */
-export const limit = <T, E>(
-  begin: Begin<T, E>,
+export const limit = <A, E>(
+  begin: Begin<A, E>,
   startTimer: ((work: () => void) => Cancel) | undefined,
-  answer: (result: T | Result.Result<never, E>) => void
+  answer: (result: Result.Result<A, E>) => void
 ): ((cancelsRequest: boolean) => void) | undefined => {
   let isOver = false
   let stopTimer: Cancel | undefined
@@ -125,27 +126,18 @@ export const limit = <T, E>(
 export const wait = <A, E>(
   kind: Kind,
   begin: (
-    answer: (result: Effect.Effect<A, E>) => void,
+    answer: (result: Result.Result<A, E>) => void,
     options: CheckedOptions,
     restart: () => void
   ) => Pending<E> | undefined
 ): Effect.Effect<A, E> =>
-  Effect.withFiber((fiber) =>
-    Effect.callback<A, E>((resume) => {
-      const options = optionsOf(fiber)
-      const { signal, timeout } = options
-      const interrupted = (): void => leave?.(kind !== "Write" || signal?.aborted === true)
-      const leave = limit<Effect.Effect<A, E>, E>(
-        (answer, restart) => begin(answer, options, restart),
-        timeout === undefined ? undefined : (work) => CallTimer.ofFiber(fiber)(timeout, work),
-        AsyncContext.bind((result) => {
-          fiber.removeObserver(interrupted)
-          resume(result)
-        })
-      )
-      if (kind === "Modification") return Effect.sync(interrupted)
-      // An interruption ends the fiber. A handler for it would cost as much as the whole request.
-      if (leave !== undefined) fiber.addObserver(interrupted)
-      return undefined
-    })
-  )
+  Wakeups.callback<A, E>((resume, fiber) => {
+    const options = optionsOf(fiber)
+    const { signal, timeout } = options
+    const leave = limit<A, E>(
+      (answer, restart) => begin(answer, options, restart),
+      timeout === undefined ? undefined : (work) => CallTimer.ofFiber(fiber)(timeout, work),
+      (result) => resume(Effect.fromResult(result))
+    )
+    return leave && Effect.sync(() => leave(kind !== "Write" || signal?.aborted === true))
+  })

@@ -3,10 +3,24 @@
  * (testing/promise/Seam.ts). The replaced globals of that process do not suffice, because raftcache
  * evades them on purpose (live/SystemTime.ts).
  */
-import { Clock, Context, DefaultServices, Duration, Effect, FiberRef, HashSet, Layer, Logger, Random, Scheduler } from "effect"
+import type { Result } from "effect"
+import {
+  Clock,
+  Context,
+  Duration,
+  Effect,
+  Layer,
+  Logger,
+  LogLevel,
+  Random,
+  Scheduler
+} from "effect"
 import * as Simulation from "../api/Simulation.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
+import * as SystemTime from "../live/SystemTime.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
+import * as SeededRandom from "../service/SeededRandom.js"
+import * as Tasks from "../service/Tasks.js"
 import { Invalid } from "./CacheError.js"
 
 /** All members but `embed` are plain functions, because the caller may have another Effect. */
@@ -43,6 +57,8 @@ const clockOf = (simulated: Process, isBackground: boolean): Clock.Clock => ({
   currentTimeMillisUnsafe: simulated.nowMillis,
   currentTimeNanos: Effect.sync(simulated.monotonicNanos),
   currentTimeNanosUnsafe: simulated.monotonicNanos,
+  monotonicTimeNanos: Effect.sync(simulated.monotonicNanos),
+  monotonicTimeNanosUnsafe: simulated.monotonicNanos,
   sleep: (time) =>
     Effect.callback((resume) =>
       Effect.sync(simulated.after(Duration.toMillis(time), () => resume(Effect.void), isBackground))
@@ -50,45 +66,60 @@ const clockOf = (simulated: Process, isBackground: boolean): Clock.Clock => ({
 })
 
 /** Keeps fibers in the process, whoever wakes them. */
-const schedulerOf = ({ enter, use }: Process): Scheduler.Scheduler => ({
-  shouldYield: (fiber) => Scheduler.defaultScheduler.shouldYield(fiber),
-  scheduleTask: (task, ...rest) => {
+const schedulerOf = ({ enter, use }: Process): Scheduler.Scheduler =>
+  Tasks.scheduler((task) => {
     use()
-    // One microtask runs the tasks of all processes.
-    enter(() => Scheduler.defaultScheduler.scheduleTask(() => enter(task), ...rest))
-  }
-})
+    enter(() => SystemTime.soon(task))
+  })
 
-/** Takes the place of live/Isolation.ts. Later calls get the services of the process, too. */
+/** What the calls of a cache with promises run with, whichever process makes them. */
+export const servicesOf = (simulated: Process): Context.Context<never> =>
+  Context.make(Clock.Clock, clockOf(simulated, false)).pipe(
+    Context.add(Random.Random, SeededRandom.make(simulated.randomBytes(8).join())),
+    Context.add(Scheduler.Scheduler, schedulerOf(simulated))
+  )
+
+/** A test prints nothing by default: it keeps the warnings for the description of a failure. */
+const loggerOf = ({ log }: Process): Logger.Logger<unknown, void> =>
+  Logger.make(({ logLevel, message }) => {
+    if (LogLevel.isGreaterThanOrEqualTo(logLevel, "Warn")) log([message].flat().join(" "))
+  })
+
+/** Takes the place of live/Isolation.ts. */
 export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer.Layer<A, E> =>
   self.pipe(
     Layer.provide(
-      Layer.effectDiscard(Effect.acquireRelease(Effect.sync(simulated.hold), Effect.sync))
+      Layer.effectDiscard(
+        Effect.acquireRelease(Effect.sync(simulated.hold), (end) => Effect.sync(end))
+      )
     ),
-    Layer.locallyWith(
-      DefaultServices.currentServices,
-      Context.add(Clock.Clock, clockOf(simulated, true))
+    Layer.updateService(
+      Logger.CurrentLoggers,
+      (all) => new Set([...all].map((it) => it === Logger.defaultLogger ? loggerOf(simulated) : it))
     ),
-    Layer.locallyWith(FiberRef.currentLoggers, HashSet.remove(Logger.defaultLogger)),
-    Layer.locallyEffect(Effect.interruptible),
-    Layer.provideMerge(Layer.succeed(Clock.Clock, clockOf(simulated, false))),
-    Layer.provideMerge(Layer.succeed(Random.Random, Random.make(simulated.randomBytes(8).join()))),
-    Layer.provideMerge(Layer.succeed(Scheduler.Scheduler, schedulerOf(simulated)))
+    Layer.provide(
+      Layer.succeedContext(
+        Context.add(servicesOf(simulated), Clock.Clock, clockOf(simulated, true))
+      )
+    )
   )
 
 const OTHER_COPY =
-  "simulate runs only the nodes of raftcache/promise and raftcache/effect4, from its own copy of " +
-  "the package. With Effect 3, use ClusterTest of raftcache/testing"
+  "a simulation runs only the nodes of its own entry point, from its own copy of the package. " +
+  "Use simulate of raftcache/promise/testing for open, and ClusterTest of raftcache/testing for " +
+  "layers"
 
 /** Is `real`, unless it is built in a simulated process: then it uses the node of that machine. */
 export const orNode = <A, E>(
-  valid: Effect.Effect<NodeOptions.Valid, Invalid>,
+  valid: Result.Result<NodeOptions.Valid, Invalid>,
   real: Layer.Layer<A, E>
 ): Layer.Layer<A, E | Invalid> =>
   Layer.suspend((): Layer.Layer<A, E | Invalid> => {
     const simulated = current()
     if (simulated === undefined) return real
-    if (simulated.copy !== COPY) return Layer.fail(new Invalid({ message: OTHER_COPY }))
-    const embedded = Effect.map(valid, simulated.embed)
+    if (simulated.copy !== COPY) {
+      return Layer.unwrap(Effect.fail(new Invalid({ message: OTHER_COPY })))
+    }
+    const embedded = Effect.map(Effect.fromResult(valid), simulated.embed)
     return within(simulated, Layer.unwrap(embedded) as Layer.Layer<A, Invalid>)
   })

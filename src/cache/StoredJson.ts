@@ -6,11 +6,25 @@
  * A schema may normalize a value once, for example trim a text or fill in a default. The normalized
  * value is then stored, so that all readers get the same, even if the default is a random id.
  */
-import { Effect, Equal, ParseResult, Predicate, Result, Schema, type Utils } from "effect"
+import { Effect, Equal, Predicate, Result } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import * as Arguments from "./Arguments.js"
-import type { Invalid } from "./CacheError.js"
+import { Invalid } from "./CacheError.js"
 import { typeOf } from "./CallOptions.js"
+
+/**
+ * The two directions of a schema of any library: between values and the data that become JSON. A
+ * failure says what is wrong.
+ */
+export interface Schema<A> {
+  readonly encode: (value: A) => Result.Result<unknown, string>
+  readonly decode: (data: unknown) => Result.Result<A, string>
+}
+
+export interface EffectfulSchema<A, R> {
+  readonly encode: (value: A) => Effect.Effect<unknown, string, R>
+  readonly decode: (data: unknown) => Effect.Effect<A, string, R>
+}
 
 export interface Stored<A> {
   readonly text: string
@@ -49,7 +63,7 @@ const lossOf = (data: unknown, readData: unknown): string | undefined => {
   const parts = isJsonScalar(data) ? [] : [{ path: "", written: data, read: readData }]
   for (const { path, read, written } of parts) {
     const fields = survival(written, read)
-    if (fields === false) return describe(path, written)
+    if (fields === false) return describeLoss(path, written)
     if (fields === true || !Predicate.isObjectKeyword(read)) continue
     const isList = Array.isArray(fields)
     for (const name of isList ? fields.keys() : Object.keys(fields)) {
@@ -63,7 +77,7 @@ const lossOf = (data: unknown, readData: unknown): string | undefined => {
   return undefined
 }
 
-const describe = (path: string, written: unknown): string =>
+const describeLoss = (path: string, written: unknown): string =>
   `${path === "" ? "the value" : `the field ${path.slice(1)}`} is ${Arguments.show(written)}, ` +
   "which would not be read back from JSON as it is. Convert it to JSON data, or use a schema " +
   "that restores it"
@@ -79,57 +93,90 @@ const stringify = (data: unknown): Result.Result<string, Invalid> => {
   }
 }
 
-/** The two directions of a schema: between values and the data that become JSON. */
-interface Directions<A, R> {
-  readonly encode: (value: A) => Effect.Effect<unknown, Invalid, R>
-  /** `why` replaces the message of the schema. */
-  readonly decode: (data: unknown, why?: string) => Effect.Effect<A, Invalid, R>
-}
-
-function* roundTrip<A, R>({ decode, encode }: Directions<A, R>, value: A) {
-  if (Predicate.isPromiseLike(value)) {
-    return yield* Arguments.invalid("the value is a promise. Wait for its result, and pass that")
-  }
-  const data = yield* encode(value)
-  const text = yield* stringify(data)
-  const read = yield* decode(JSON.parse(text))
-  const readData = yield* encode(read)
-  const loss = lossOf(data, readData)
-  if (loss !== undefined) return yield* Arguments.invalid(loss)
-  const normalized = yield* stringify(readData)
-  if (normalized === text) return { text, value: read }
-  const again = yield* decode(JSON.parse(normalized), UNSTABLE)
-  // The values are compared as well as the texts, because a schema that encrypts never repeats one.
-  const isStable = isDeepStrictEqual(read, again) ||
-    (yield* stringify(yield* encode(again))) === normalized
-  return isStable ? { text: normalized, value: again } : yield* Arguments.invalid(UNSTABLE)
-}
+export const parse = (text: string): Result.Result<unknown, string> =>
+  Result.try({ try: (): unknown => JSON.parse(text), catch: String })
 
 /** The message of a schema may repeat the whole value for each member of a union. */
 export const SHOWN_LENGTH = 1_000
 
-/** What is wrong with which field, without the tree of the schema's transformations. */
-export const issuesOf = (error: Schema.SchemaError): string =>
-  ParseResult.ArrayFormatter.formatErrorSync(error)
-    .map(({ message, path }) =>
-      path.length === 0 ? message : `${path.map(String).join(".")}: ${message}`
-    )
+/** As https://standardschema.dev defines it. */
+export interface Issue {
+  readonly message: string
+  readonly path?: ReadonlyArray<unknown> | undefined
+}
+
+/** The name of a field that `path` leads to, such as `address.city`. */
+const nameOf = (path: ReadonlyArray<unknown>): string =>
+  path.map((part) => String(Predicate.hasProperty(part, "key") ? part.key : part)).join(".")
+
+/** What is wrong with which field. */
+export const describe = (issues: ReadonlyArray<Issue>): string =>
+  issues.map(({ message, path = [] }) =>
+    path.length === 0 ? message : `${nameOf(path)}: ${message}`
+  )
     .join("; ")
     .slice(0, SHOWN_LENGTH)
 
-const refuse = (why?: string) => (error: Schema.SchemaError) =>
-  Arguments.invalid(why ?? issuesOf(error))
-
-export const encode = <A, I, R>(
-  schema: Schema.Schema<A, I, R>
-): (value: A) => Effect.Effect<Stored<A>, Invalid, R> => {
-  const [to, from] = [Schema.encodeEffect(schema), Schema.decodeUnknownEffect(schema)]
-  const directions: Directions<A, R> = {
-    encode: (value) => Effect.catch(to(value), refuse()),
-    decode: (data, why) => Effect.catch(from(data), refuse(why))
+const attempt =
+  <A, B>(convert: (given: A) => Result.Result<B, string>) =>
+  (given: A): Result.Result<B, string> => {
+    try {
+      return convert(given)
+    } catch (error) {
+      const { issues } = Object(error)
+      return Result.fail(
+        Array.isArray(issues) ? describe(issues) : String(error).slice(0, SHOWN_LENGTH)
+      )
+    }
   }
-  return (value) => Effect.gen(() => roundTrip(directions, value))
-}
+
+/** What a function of the schema throws becomes an issue of the value. */
+export const guarded = <A>({ decode, encode }: Schema<A>): Schema<A> => ({
+  encode: attempt(encode),
+  decode: attempt(decode)
+})
+
+const UNCHECKED: Schema<unknown> = { encode: Result.succeed, decode: Result.succeed }
+
+/** The schema that takes any data as they are. */
+export const unchecked = <A>(): Schema<A> => UNCHECKED as Schema<A>
+
+export const effectful = <A>({ decode, encode }: Schema<A>): EffectfulSchema<A, never> => ({
+  encode: (value) => Effect.fromResult(encode(value)),
+  decode: (data) => Effect.fromResult(decode(data))
+})
+
+const refusal = (message: string): Effect.Effect<never, Invalid> =>
+  Effect.fail(new Invalid({ message }))
+
+/** `why` replaces the message of the schema. */
+const orRefuse = <A, R>(self: Effect.Effect<A, string, R>, why?: string) =>
+  Effect.mapErrorEager(self, (message) => new Invalid({ message: why ?? message }))
+
+/** Runs at once, and returns an `Exit` if the functions of the schema do. */
+export const encodeEffect = Effect.fnUntracedEager(
+  function*<A, R>(
+    { decode, encode }: EffectfulSchema<A, R>,
+    value: A
+  ): Effect.fn.Return<Stored<A>, Invalid, R> {
+    if (Predicate.isPromiseLike(value)) {
+      return yield* refusal("the value is a promise. Wait for its result, and pass that")
+    }
+    const data = yield* orRefuse(encode(value))
+    const text = yield* Effect.fromResult(stringify(data))
+    const read = yield* orRefuse(decode(JSON.parse(text)))
+    const readData = yield* orRefuse(encode(read))
+    const loss = lossOf(data, readData)
+    if (loss !== undefined) return yield* refusal(loss)
+    const normalized = yield* Effect.fromResult(stringify(readData))
+    if (normalized === text) return { text, value: read }
+    const again = yield* orRefuse(decode(JSON.parse(normalized)), UNSTABLE)
+    // The values are compared as well as the texts, because a schema that encrypts never repeats one.
+    const isStable = isDeepStrictEqual(read, again) ||
+      (yield* Effect.fromResult(stringify(yield* orRefuse(encode(again))))) === normalized
+    return isStable ? { text: normalized, value: again } : yield* refusal(UNSTABLE)
+  }
+)
 
 /** Whether JSON brings the data back as it is. False for all that needs a closer look. */
 const isPlain = (data: unknown): boolean => {
@@ -158,19 +205,15 @@ class Unparsed<A> implements Stored<A> {
   }
 }
 
-/** Like `encode`, for a synchronous schema. */
-export const encodeEither = <A, I>(
-  schema: Schema.Schema<A, I>
+/** Like `encodeEffect`, for a synchronous schema. */
+export const encoderOf = <A>(
+  schema: Schema<A>
 ): (value: A) => Result.Result<Stored<A>, Invalid> => {
-  const [to, from] = [Schema.encodeResult(schema), Schema.decodeUnknownResult(schema)]
-  const directions: Directions<A, never> = {
-    encode: (value) => Result.orElse(to(value), refuse()),
-    decode: (data, why) => Result.orElse(from(data), refuse(why))
-  }
-  // With these directions, each effect that `roundTrip` yields is an `Either`.
-  type Steps = Generator<Utils.YieldWrap<Result.Result<unknown, Invalid>>, Stored<A>, never>
-  const checked = (value: A) => Result.gen(() => roundTrip(directions, value) as Steps)
-  if (schema.ast !== Schema.Unknown.ast) return checked
+  const directions = effectful(schema)
+  const outcomes = { onFailure: Result.fail<Invalid>, onSuccess: Result.succeed<Stored<A>> }
+  const checked = (value: A): Result.Result<Stored<A>, Invalid> =>
+    Effect.runSync(Effect.matchEager(encodeEffect(directions, value), outcomes))
+  if (schema !== UNCHECKED) return checked
   // This schema changes nothing, so plain data need not be read back. `stringify` refuses cycles.
   return (value) =>
     Result.flatMap(
@@ -178,3 +221,6 @@ export const encodeEither = <A, I>(
       (text) => isPlain(value) ? Result.succeed(new Unparsed<A>(text)) : checked(value)
     )
 }
+
+export const decoderOf = <A>({ decode }: Schema<A>) => (text: string): Result.Result<A, string> =>
+  Result.flatMap(parse(text), decode)

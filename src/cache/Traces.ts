@@ -2,7 +2,8 @@
  * Shows the requests of the typed API on a tracing channel of Node.js, and as spans of the calling
  * effect (docs/monitoring.md). A request is known by the name of its command, and nothing else.
  */
-import { Cause, Clock, type Context, Effect, Exit, FiberRef, Option, type Tracer } from "effect"
+import type { Context, Tracer } from "effect"
+import { Cause, Clock, Effect, Exit, Option, References } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
 import * as Tracing from "../api/Tracing.js"
@@ -61,15 +62,6 @@ export const nameOfWrite = (encoded: Uint8Array): string => {
   return String.fromCharCode(...command.words[0]!).toUpperCase()
 }
 
-const currentObserver = FiberRef.unsafeMake<Tracing.Observer | undefined>(undefined)
-
-/** Tells `observer` of the requests of `self`. */
-export const observed = <A, E, R>(
-  self: Effect.Effect<A, E, R>,
-  observer: Tracing.Observer | undefined
-): Effect.Effect<A, E, R> =>
-  observer === undefined ? self : Effect.locally(self, currentObserver, observer)
-
 export interface Tagged {
   readonly _tag: string
 }
@@ -86,17 +78,16 @@ export const traced = <A, E extends Tagged, R>(
   request: Effect.Effect<A, E, R>
 ): Effect.Effect<A, E, R> =>
   Effect.withFiber((fiber) => {
-    const observer = fiber.getFiberRef(currentObserver)
-    const hasTrace = fiber.currentSpan !== undefined
-    if (!hasTrace && observer === undefined && !channel.hasSubscribers) return request
+    const hasTrace = fiber.cache.span !== undefined
+    if (!hasTrace && !channel.hasSubscribers) return request
     const command = nameOf()
     const begin = Effect.map(
-      hasTrace ? Effect.makeSpan(command, Tracing.spanOptions(command)) : Effect.succeed(undefined),
-      (span) => ({ span, ends: [publish(command, false), observer?.(command)] })
+      hasTrace ? Effect.makeSpan(command, Tracing.spanOptions(command)) : Effect.undefined,
+      (span) => ({ span, end: publish(command, false) })
     )
-    return Effect.acquireUseRelease(begin, () => request, ({ ends, span }, exit) => {
+    return Effect.acquireUseRelease(begin, () => request, ({ end, span }, exit) => {
       const failure = Exit.isFailure(exit) ? failureOf(exit.cause) : undefined
-      for (const end of ends) end?.(failure)
+      end(failure)
       return span === undefined ? Effect.void : endSpan(span, failure)
     })
   })
@@ -104,20 +95,21 @@ export const traced = <A, E extends Tagged, R>(
 /** `Effect.withSpan` would give the tracer the result. */
 const endSpan = (span: Tracer.Span, failure: Tracing.Failure | undefined): Effect.Effect<void> =>
   Effect.map(
-    Effect.zip(FiberRef.get(FiberRef.currentTracerTimingEnabled), Clock.currentTimeNanos),
+    Effect.zip(References.TracerTimingEnabled, Clock.currentTimeNanos),
     ([isTimed, nanos]) =>
       span.end(isTimed ? nanos : 0n, failure === undefined ? Exit.void : Exit.fail(failure))
   )
 
 /** Like `traced`, for a caller without a fiber. Undefined if nobody listens. */
-export const observerOf = (own: Tracing.Observer | undefined): Tracing.Observer | undefined =>
+export const observerOf = (own?: Tracing.Observer): Tracing.Observer | undefined =>
   !channel.hasSubscribers ? own : (command) => {
     const ends = [publish(command, false), own?.(command)]
     return (failure) => ends.forEach((end) => end?.(failure))
   }
 
-/** Makes the spans of requests within the trace that `runtime` has. */
-export const spansIn = (runtime: Context.Context<never>): Tracing.Observer => (command) => {
-  const span = Effect.runSyncWith(runtime, Effect.makeSpan(command, Tracing.spanOptions(command)))
-  return (failure) => Effect.runSyncWith(runtime, endSpan(span, failure))
+/** Makes the spans of requests within the trace that `context` has. */
+export const spansIn = (context: Context.Context<never>): Tracing.Observer => (command) => {
+  const run = Effect.runSyncWith(context)
+  const span = run(Effect.makeSpan(command, Tracing.spanOptions(command)))
+  return (failure) => run(endSpan(span, failure))
 }

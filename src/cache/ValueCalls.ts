@@ -1,5 +1,6 @@
 /** The calls (Call.ts) behind the functions of Values.ts, and behind `publish`. */
-import { type Clock, Duration, Effect, Option, Result } from "effect"
+import type { Clock } from "effect"
+import { Duration, Effect, Option, Result } from "effect"
 import type { Fetched } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import * as Key from "../contract/Key.js"
@@ -51,8 +52,11 @@ export const setIfAbsent = (
     )
   )
 
+const keyWithTtl = (name: string, ttl: DurationInput) =>
+  Result.all([Arguments.key(name), Arguments.millis("ttl", ttl)])
+
 export const expire = (name: string, ttl: DurationInput): Call.Checked<boolean, WriteError> =>
-  Result.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) => {
+  Result.map(keyWithTtl(name, ttl), ([key, millis]) => {
     // Send EXISTS, too, because PERSIST does not say whether a key without a TTL exists.
     const change = millis === Infinity
       ? Command.words("persist", key)
@@ -97,7 +101,7 @@ export const getAndTouch = (
   name: string,
   ttl: DurationInput
 ): Call.Checked<Option.Option<string>, WriteError> =>
-  Result.zipWith(Arguments.key(name), Arguments.millis("ttl", ttl), (key, millis) =>
+  Result.map(keyWithTtl(name, ttl), ([key, millis]) =>
     Call.write(
       touch(key, millis),
       ({ answer }) =>

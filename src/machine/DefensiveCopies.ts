@@ -26,7 +26,9 @@ const shallow = (original: object): object | undefined => {
     return Option.isSome(original) ? Option.some(original.value) : undefined
   }
   if (Result.isResult(original)) {
-    return Result.isSuccess(original) ? Result.succeed(original.success) : Result.fail(original.failure)
+    return Result.isSuccess(original)
+      ? Result.succeed(original.success)
+      : Result.fail(original.failure)
   }
   // Compare no prototypes: in a sandbox such as Jest's, each built-in class exists twice.
   const depth = depthOf(original)

@@ -1,5 +1,6 @@
 /** Carries out the requests of an application to its state machine (StateMachine.ts). */
-import { Cause, Context, Effect, Result, Schedule, type Scope } from "effect"
+import type { Scope } from "effect"
+import { Cause, Effect, Result, Schedule } from "effect"
 import * as Arguments from "../cache/Arguments.js"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { WriteError } from "../cache/CacheService.js"
@@ -7,36 +8,14 @@ import * as Lifetime from "../cache/Lifetime.js"
 import * as NodeRequests from "../cache/node/NodeRequests.js"
 import * as Replication from "../cache/Replication.js"
 import * as Requests from "../cache/Requests.js"
-import type { Node, ReadMode, Removed, Status } from "../node/Node.js"
+import type { Node, ReadMode } from "../node/Node.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
 import * as DefensiveCopies from "./DefensiveCopies.js"
 import * as LogCommand from "./LogCommand.js"
 import type { Outcome, Replica } from "./Replica.js"
 import { Unsupported } from "./Replica.js"
-
-/**
- * Requests to the state machine `Name` require this service. `StateMachine.layer` provides it in
- * each process that has a replica.
- */
-export interface Replicated<Name extends string> {
-  readonly "~raftcache/machine": Name
-}
-
-export interface MachineService<State, Command, Answer> {
-  readonly submit: (command: Command) => Effect.Effect<Answer, WriteError>
-  readonly read: <A>(
-    look: (state: State) => A,
-    reads?: ReadMode
-  ) => Effect.Effect<A, Unavailable>
-  readonly status: Effect.Effect<Status>
-  readonly stopped: Effect.Effect<never, StorageError | Removed>
-}
-
-export const tagOf = <Name extends string, State, Command, Answer>(name: Name) =>
-  Context.Service<Replicated<Name>, MachineService<State, Command, Answer>>(
-    `raftcache/StateMachine/${name}`
-  )
+import type { MachineService } from "./Replicated.js"
 
 const nothing = new Uint8Array(0)
 
@@ -63,7 +42,9 @@ const resultOf = <Answer>(outcome: Outcome<Answer> | undefined): Effect.Effect<A
     case "Threw":
       return Effect.die(outcome.defect)
     case undefined:
-      return Effect.die(new Error("bug in raftcache: a command was applied, but its outcome was not recorded"))
+      return Effect.die(
+        new Error("bug in raftcache: a command was applied, but its outcome was not recorded")
+      )
   }
 }
 
@@ -76,7 +57,7 @@ export const orVersionError = <A, E, R>(
   self: Effect.Effect<A, E, R>
 ): Effect.Effect<A, E | StorageError, R> =>
   Effect.catchCause(self, (cause): Effect.Effect<never, E | StorageError> => {
-    const defects = [...Cause.defects(cause)]
+    const defects = cause.reasons.filter(Cause.isDieReason).map(({ defect }) => defect)
     const unsupported = defects.find((each) => each instanceof Unsupported)
     return unsupported === undefined
       ? Effect.failCause(cause)
@@ -132,7 +113,7 @@ export const make = <State, Command, Answer>(
       submit,
       read: (look, given) =>
         Effect.flatMap(
-          Effect.orDie(Arguments.reads(given)),
+          Effect.orDie(Effect.fromResult(Arguments.reads(given))),
           (mode) => read(({ state }) => DefensiveCopies.copy(look(state)), mode)
         ),
       status: Effect.sync(node.status),

@@ -9,7 +9,7 @@ import * as StorageFailure from "../node/log/StorageFailure.js"
 import type { Chore, Restoring } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
 import * as DefensiveCopies from "./DefensiveCopies.js"
-import type { Definition } from "./Definition.js"
+import type { Rules } from "./Definition.js"
 import type { Announcement } from "./LogCommand.js"
 import * as LogCommand from "./LogCommand.js"
 
@@ -35,7 +35,7 @@ const Head = Schema.fromJsonString(Schema.Struct({
   machine: Schema.String,
   now: Schema.Number,
   inForce: Schema.Number,
-  versions: Schema.Record({ key: Schema.String, value: Schema.Number })
+  versions: Schema.Record(Schema.String, Schema.Number)
 }))
 
 const encodeHead = Schema.encodeSync(Head)
@@ -55,10 +55,10 @@ const noSnapshot = (name: string, cause: unknown): StorageError =>
   })
 
 export class Replica<State, Command, Answer> {
-  readonly #definition: Definition<string, State, Command, Answer, unknown>
-  readonly #command: Schema.Schema<Command, string>
+  readonly #definition: Rules<State, Command, Answer>
+  readonly #decodeCommand: (text: string) => Result.Result<Command, string>
   readonly #encodeCommand: (command: Command) => Result.Result<StoredJson.Stored<Command>, Invalid>
-  readonly #part: Schema.Schema<unknown, string>
+
   #state: State
   #now = 0
   /** The highest version that all members know. */
@@ -67,11 +67,10 @@ export class Replica<State, Command, Answer> {
   #versions: Readonly<Record<string, number>> = {}
   #last: { readonly index: number; readonly outcome: Outcome<Answer> } | undefined
 
-  constructor(definition: Definition<string, State, Command, Answer, unknown>) {
+  constructor(definition: Rules<State, Command, Answer>) {
     this.#definition = definition
-    this.#command = Schema.fromJsonString(definition.command)
-    this.#encodeCommand = StoredJson.encodeEither<Command, unknown>(definition.command)
-    this.#part = Schema.fromJsonString(definition.part)
+    this.#decodeCommand = StoredJson.decoderOf(definition.command)
+    this.#encodeCommand = StoredJson.encoderOf(definition.command)
     this.#state = DefensiveCopies.copy(definition.initial)
   }
 
@@ -90,7 +89,7 @@ export class Replica<State, Command, Answer> {
   }
 
   /**
-   * Encodes a command for the log. Returns a `Left` with an error message if the command would not
+   * Encodes a command for the log. Fails with a message if the command would not
    * be decoded as it is: JSON has no `NaN`, for example. Such a command must not enter the log,
    * because it could stop every node.
    */
@@ -127,9 +126,9 @@ export class Replica<State, Command, Answer> {
         this.#announced(entry)
         return undefined
       case "Command": {
-        const command = Schema.decodeResult(this.#command)(entry.json)
+        const command = this.#decodeCommand(entry.json)
         if (Result.isFailure(command)) {
-          const why = StoredJson.issuesOf(command.failure)
+          const why = command.failure
           throw this.#unsupported(`the command at index ${index} cannot be decoded: ${why}`)
         }
         const outcome = this.#carryOut(command.success, index)
@@ -197,7 +196,7 @@ export class Replica<State, Command, Answer> {
     })
     const state = this.#state
     const { name, part: schema, snapshot } = this.#definition
-    const encode = StoredJson.encodeEither<unknown, unknown>(schema)
+    const encode = StoredJson.encoderOf(schema)
     return (function*() {
       yield encoder.encode(head)
       try {
@@ -218,7 +217,9 @@ export class Replica<State, Command, Answer> {
       done: () => {
         const [first = "", ...parts] = texts
         const head = decodeHead(first)
-        if (Result.isFailure(head)) throw this.#unsupported("another program has written the snapshot")
+        if (Result.isFailure(head)) {
+          throw this.#unsupported("another program has written the snapshot")
+        }
         const { inForce, machine, now, versions } = head.success
         if (machine !== this.#definition.name) {
           throw this.#unsupported(`the snapshot belongs to the state machine ${machine}`)
@@ -232,9 +233,9 @@ export class Replica<State, Command, Answer> {
   }
 
   #decodePart(text: string): unknown {
-    const part = Schema.decodeResult(this.#part)(text)
+    const part = StoredJson.decoderOf(this.#definition.part)(text)
     if (Result.isSuccess(part)) return part.success
-    const why = StoredJson.issuesOf(part.failure)
+    const why = part.failure
     throw this.#unsupported(`the state in the snapshot cannot be decoded: ${why}`)
   }
 

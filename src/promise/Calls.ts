@@ -2,16 +2,25 @@
  * Runs the effects of the embedded API (cache/RaftCache.ts) as promises. Applies the options of a
  * call, such as `timeout`, and rejects with the errors of RaftCacheError.ts.
  */
-import { Cause, type Context, Effect, Exit, Option, Result, Scope, Stream } from "effect"
-import * as Direct from "../api/Direct.js"
-import * as Tracing from "../api/Tracing.js"
+import {
+  Cause,
+  Context,
+  Effect,
+  Exit,
+  Option,
+  Pull,
+  Result,
+  Scheduler,
+  Scope,
+  Stream
+} from "effect"
 import * as Arguments from "../cache/Arguments.js"
 import { Invalid, Unavailable } from "../cache/CacheError.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as Changes from "../cache/Changes.js"
 import * as RequestOptions from "../cache/RequestOptions.js"
-import * as Traces from "../cache/Traces.js"
+import * as EagerScheduler from "../live/EagerScheduler.js"
 import * as Aborts from "./Aborts.js"
 import type { PendingCalls } from "./PendingCalls.js"
 import type { Code, Details } from "./RaftCacheError.js"
@@ -61,14 +70,23 @@ export const compute = <A>(
 export const optionals = <A>(values: ReadonlyArray<Option.Option<A>>): Array<A | undefined> =>
   values.map(Option.getOrUndefined)
 
+/** The services of the effects that run before a cache is open, and after it is closed. */
+export const OUTSIDE: Context.Context<never> = Context.make(
+  Scheduler.Scheduler,
+  EagerScheduler.scheduler
+)
+
 /** Makes a scope. Every call of `close` resolves only when all finalizers have ended. */
 export const makeScope = (): {
   readonly scope: Scope.Scope
   readonly close: () => Promise<void>
 } => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let closed: Promise<void> | undefined
-  return { scope, close: () => closed ??= Effect.runPromise(Scope.close(scope, Exit.void)) }
+  return {
+    scope,
+    close: () => closed ??= Effect.runPromiseWith(OUTSIDE)(Scope.close(scope, Exit.void))
+  }
 }
 
 export interface Calls {
@@ -90,40 +108,38 @@ export interface Calls {
   readonly follow: Calls["iterate"]
 }
 
-export interface Common extends ReadOptions, Tracing.Observed {}
-
 /** Returns the options that every call has. */
 export const common = (
-  given: Common | undefined,
+  given: ReadOptions | undefined,
   form?: Forms.Form
-): Result.Result<Common, Invalid> =>
-  Result.flatMap(form === undefined ? Result.succeed(given) : Forms.check(given, form), (options) => {
-    const { reads, signal, timeout, [Tracing.observer]: observer } = options || {}
-    return !signal || typeof signal.throwIfAborted === "function"
-      ? Result.succeed({ reads, signal: signal || undefined, timeout, [Tracing.observer]: observer })
-      : Arguments.invalid("the option signal is not an AbortSignal. Pass controller.signal")
-  })
+): Result.Result<ReadOptions, Invalid> =>
+  Result.flatMap(
+    form === undefined ? Result.succeed(given) : Forms.check(given, form),
+    (options) => {
+      const { reads, signal, timeout } = options || {}
+      return !signal || typeof signal.throwIfAborted === "function"
+        ? Result.succeed({ reads, signal: signal || undefined, timeout })
+        : Arguments.invalid("the option signal is not an AbortSignal. Pass controller.signal")
+    }
+  )
 
 const withOptions = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
-  { reads, timeout, [Tracing.observer]: observer }: Common
+  { reads, timeout }: ReadOptions
 ): Effect.Effect<A, E, R> =>
-  Traces.observed(
-    reads === undefined && timeout === undefined
-      ? effect
-      : RequestOptions.withRequestOptions({ reads, timeout })(effect),
-    observer
-  )
+  reads === undefined && timeout === undefined
+    ? effect
+    : RequestOptions.withRequestOptions({ reads, timeout })(effect)
 
 /** Runs an effect, and interrupts it when `signal` is aborted. */
 export const run = async <A, R>(
-  runtime: Context.Context<R>,
+  context: Context.Context<R>,
   effect: Effect.Effect<A, Failure, R>,
   { signal }: Pick<CallOptions, "signal"> = {}
 ): Promise<A> => {
   signal?.throwIfAborted()
-  const fiber = Effect.runForkWith(runtime)(effect)
-  const interrupt = (): void => fiber.unsafeInterruptAsFork(fiber.id())
+  const fiber = Effect.runForkWith(context)(effect)
+  const interrupt = (): void => fiber.interruptUnsafe()
   const unwatch = signal && Aborts.watch(signal, interrupt)
   // A function of the application has run meanwhile, and may have aborted the signal.
   if (signal?.aborted === true) interrupt()
@@ -141,7 +157,7 @@ const LEFT = Symbol("the for await loop has ended")
 const DONE = { done: true, value: undefined } as const
 
 const valuesOf = async function*<A>(
-  runtime: Context.Context<RaftCache>,
+  context: Context.Context<RaftCache>,
   stream: Stream.Stream<A, Failure, RaftCache>,
   options: ReadOptions,
   left: AbortController
@@ -152,13 +168,10 @@ const valuesOf = async function*<A>(
   try {
     signal?.throwIfAborted()
     signal?.addEventListener("abort", leave)
-    const pull = await run(runtime, Scope.provide(Stream.toPull(stream), scope))
-    const next = Effect.catch(
-      Effect.asSome(pull),
-      Option.match({ onNone: () => Effect.succeedNone, onSome: (error) => Effect.fail(error) })
-    )
+    const pull = await run(context, Scope.provide(Stream.toPull(stream), scope))
+    const next = Pull.catchDone(Effect.asSome(pull), () => Effect.succeedNone)
     while (true) {
-      const chunk = await run(runtime, withOptions(next, options), left)
+      const chunk = await run(context, withOptions(next, options), left)
       signal?.throwIfAborted()
       if (Option.isNone(chunk)) return
       for (const value of chunk.value) {
@@ -173,13 +186,13 @@ const valuesOf = async function*<A>(
 }
 
 const iterate = <A>(
-  runtime: Context.Context<RaftCache>,
+  context: Context.Context<RaftCache>,
   pending: PendingCalls,
   stream: Stream.Stream<A, Failure, RaftCache>,
   options: ReadOptions = {}
 ): AsyncIterableIterator<A> => {
   const left = new AbortController()
-  const values = valuesOf(runtime, stream, options, left)
+  const values = valuesOf(context, stream, options, left)
   const iterator: AsyncIterableIterator<A> = {
     next: () =>
       pending.pace(values.next()).catch((error: unknown) => {
@@ -199,33 +212,32 @@ const iterate = <A>(
 
 /** Like `run`, with all options of a call. */
 export const runner =
-  <R>(runtime: Context.Context<R>) =>
+  <R>(context: Context.Context<R>) =>
   <A>(effect: Effect.Effect<A, Failure, R>, given?: ReadOptions, form?: Forms.Form): Promise<A> =>
     Result.match(common(given, form), {
-      onFailure: (error) => run(runtime, error),
-      onSuccess: (options) => {
-        const signal = Direct.interrupts in Object(given) ? undefined : options.signal
-        return run(
-          runtime,
-          RequestOptions.withSignal(withOptions(effect, options), signal),
+      onFailure: (error) => run(context, Effect.fail(error)),
+      onSuccess: (options) =>
+        run(
+          context,
+          RequestOptions.withSignal(withOptions(effect, options), options.signal),
           options
         )
-      }
     })
 
-export const make = (runtime: Context.Context<RaftCache>, pending: PendingCalls): Calls => {
-  const start = runner(runtime)
+export const make = (context: Context.Context<RaftCache>, pending: PendingCalls): Calls => {
+  const start = runner(context)
   const runUncounted: Calls["run"] = (effect, given, form) =>
     pending.pace(start(effect, given, form))
   const loop: Calls["iterate"] = (stream, given, form) =>
     Result.match(common(given, form), {
-      onFailure: (error) => iterate(runtime, pending, Stream.fail(error)),
-      onSuccess: (options) => iterate(runtime, pending, stream, options)
+      onFailure: (error) => iterate(context, pending, Stream.fail(error)),
+      onSuccess: (options) => iterate(context, pending, stream, options)
     })
   return {
     run: (effect, given, form) => pending.count("plain", () => runUncounted(effect, given, form)),
     runUncounted,
     iterate: loop,
-    follow: (stream, options) => loop(Effect.runSyncWith(runtime)(Changes.beginNow(stream)), options)
+    follow: (stream, options) =>
+      loop(Effect.runSyncWith(context)(Changes.beginNow(stream)), options)
   }
 }

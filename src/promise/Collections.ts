@@ -4,16 +4,18 @@
  */
 import { Option } from "effect"
 import * as Forms from "../cache/CallOptions.js"
-import * as Collections from "../cache/Collection.js"
+import type * as Effects from "../cache/Collection.js"
+import * as Collections from "../cache/CollectionCalls.js"
 import type * as Calls from "./Calls.js"
 import { optionals, orThrow } from "./Calls.js"
 import * as FastPaths from "./FastPaths.js"
 import { call } from "./FastPaths.js"
-import type { Collection, RaftCache } from "./PromiseCache.js"
+import type { Collection, CollectionOptions, RaftCache } from "./PromiseCache.js"
+import type { Schema } from "./Requests.js"
 import * as StandardSchema from "./StandardSchema.js"
 import * as Transactions from "./Transactions.js"
 
-const inside = <A>(collection: Collections.Collection<A>): Collection<A>["in"] => (tx) => {
+const inside = <A>(collection: Effects.Collection<A>): Collection<A>["in"] => (tx) => {
   const own = collection.in(Transactions.ofPromised(tx))
   return {
     get: (key) => Option.getOrUndefined(orThrow(own.get(key))),
@@ -24,14 +26,11 @@ const inside = <A>(collection: Collections.Collection<A>): Collection<A>["in"] =
 
 export const make =
   ({ follow, iterate }: Calls.Calls, parts: FastPaths.Parts): RaftCache["collection"] =>
-  (schema, options) => {
-    const older = Object.entries(options?.older ?? {})
-      .map(([version, schema]) => [version, StandardSchema.toEffect(schema)] as const)
-    const converter = Collections.makeConverter(
-      StandardSchema.toEffect(schema),
-      older.length === 0
-        ? options as Omit<typeof options, "older">
-        : { ...options, older: Object.fromEntries(older) }
+  <A>(schema: Schema<A>, options: CollectionOptions<A>): Collection<A> => {
+    const converter = Collections.converterOf<A, Schema<A>>(
+      StandardSchema.toStored,
+      schema,
+      options
     )
     const collection = Collections.fromConverter(converter)
     const calls = Collections.callsOf(converter)

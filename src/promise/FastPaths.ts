@@ -3,10 +3,8 @@
  * several times their work. A read is direct if the node allows it. Otherwise a call waits for the
  * node's callback. One that is traced, or has invalid arguments, runs as an effect (Calls.ts).
  */
-import { Clock, type Context, Effect, identity, Option, Result } from "effect"
+import { Clock, Context, Effect, identity, Option, Result } from "effect"
 import type { Cancel } from "../access/Access.js"
-import * as Direct from "../api/Direct.js"
-import * as Tracing from "../api/Tracing.js"
 import * as Arguments from "../cache/Arguments.js"
 import type { RaftCache as Service } from "../cache/CacheService.js"
 import * as Call from "../cache/Call.js"
@@ -30,16 +28,14 @@ export interface Parts extends Pick<Calls.Calls, "run" | "runUncounted"> {
   readonly timer: CallTimer.Timer
 }
 
-const timer = Effect.withFiber<CallTimer.Timer>((fiber) =>
-  Effect.succeed(CallTimer.ofFiber(fiber))
-)
-
 export const partsOf = (
-  runtime: Context.Context<Service>,
+  context: Context.Context<Service>,
   { run, runUncounted }: Calls.Calls,
   pending: PendingCalls
 ): Parts => ({
-  ...Effect.runSyncWith(runtime)(Effect.all({ requests: ofService, clock: Clock.Clock, timer })),
+  requests: Effect.runSyncWith(context)(ofService),
+  clock: Context.get(context, Clock.Clock),
+  timer: CallTimer.ofContext(context),
   run,
   runUncounted,
   pending
@@ -51,7 +47,7 @@ const NO_OPTIONS: ReadOptions = {}
 export const accepted = (
   given: ReadOptions | undefined,
   form?: Forms.Form
-): Calls.Common | undefined => {
+): ReadOptions | undefined => {
   if (given === undefined) return NO_OPTIONS
   const options = Result.getOrUndefined(Calls.common(given, form))
   if (options === undefined || options.signal?.aborted === true) return undefined
@@ -60,20 +56,16 @@ export const accepted = (
   return isValid ? options : undefined
 }
 
-const needsNoFiber = (options: Calls.Common): boolean =>
-  options[Tracing.observer] === undefined && !Traces.hasSubscribers()
-
 /** Begins a request, and waits for its reply or its `timeout`. Rejects if the call is aborted. */
 const wait = (
   { requests, timer }: Parts,
   request: Call.Request<unknown, Calls.Failure>,
-  { reads, signal, timeout }: Calls.Common,
-  cancelsRequest: boolean
+  { reads, signal, timeout }: ReadOptions
 ): Promise<Result.Result<unknown, Calls.Failure>> =>
   new Promise((resolve, reject) => {
     const millis = Calls.orThrow(Arguments.timeout(timeout))
     let unwatch: Cancel | undefined = undefined
-    const leave = RequestOptions.limit<Result.Result<unknown, Calls.Failure>, Calls.Failure>(
+    const leave = RequestOptions.limit<unknown, Calls.Failure>(
       (answer, restart) => request.begin(requests, reads ?? undefined, answer, restart),
       millis === undefined ? undefined : (work) => timer(millis, work),
       (result) => {
@@ -84,7 +76,7 @@ const wait = (
     if (leave === undefined || signal === undefined) return
     unwatch = Aborts.watch(signal, () => {
       unwatch!()
-      leave(cancelsRequest)
+      leave(true)
       reject(signal.reason)
     })
   })
@@ -109,40 +101,27 @@ export const call = async <A, B = A>(
   const { finish, request } = checked.success
   const direct = request.now?.(requests, options.reads)
   if (direct !== undefined) return convert(Calls.orThrow(finish(direct)))
-  if (!needsNoFiber(options)) return convert(await run(Call.run(requests, checked), given, form))
+  if (Traces.hasSubscribers()) return convert(await run(Call.run(requests, checked), given, form))
   const refusal = pending.refusal()
   if (refusal !== undefined) return refusal
   pending.begin("plain")
   try {
-    const cancelsRequest = request.kind !== "Write" || !(Direct.interrupts in Object(given))
-    const reply = Calls.orThrow(await wait(parts, request, options, cancelsRequest))
+    const reply = Calls.orThrow(await wait(parts, request, options))
     return convert(Calls.orThrow(finish(reply)))
   } finally {
     pending.end("plain")
   }
 }
 
-/** Like `call`, for a read that `raftcache/effect4` can also make directly. */
-export const read = <Keys, A, B>(
-  parts: Parts,
-  lookupOf: (keys: Keys) => Call.Checked<A, Calls.Failure>,
-  convert: (result: A) => B
-): Direct.WithSync<[keys: Keys, options?: ReadOptions], B> => {
-  const sync = (keys: Keys, given?: ReadOptions): Direct.Answer<B> => {
-    // An iterator can be read only once, and the promise may need it.
-    if (typeof keys === "object" && !Array.isArray(keys)) return undefined
-    const [lookup, options] = [lookupOf(keys), accepted(given, Forms.read)]
-    if (options === undefined || Result.isFailure(lookup)) return undefined
-    const fetched = lookup.success.request.now?.(parts.requests, options.reads)
-    const result = fetched === undefined ? undefined : lookup.success.finish(fetched)
-    return result === undefined || Result.isFailure(result)
-      ? undefined
-      : { value: convert(result.success) }
-  }
-  const promised = (keys: Keys, given?: ReadOptions): Promise<B> =>
+/** Like `call`, for a read. */
+export const read =
+  <Keys, A, B>(
+    parts: Parts,
+    lookupOf: (keys: Keys) => Call.Checked<A, Calls.Failure>,
+    convert: (result: A) => B
+  ) =>
+  (keys: Keys, given?: ReadOptions): Promise<B> =>
     call(parts, () => lookupOf(keys), given, Forms.read, convert)
-  return Object.assign(promised, { [Direct.sync]: sync })
-}
 
 type Compute<A> = (signal: AbortSignal) => A | Promise<A>
 
@@ -155,23 +134,22 @@ export const getOrSet = <A, Options extends object | undefined>(
     make: Effect.Effect<A>,
     options: Options
   ) => Effect.Effect<A, Calls.Failure, Service>
-): Direct.WithSync<[key: string, make: Compute<A>, options: Options], A> => {
-  const sync = (key: string, make: Compute<A>, given: Options): Direct.Answer<A> => {
+): (key: string, make: Compute<A>, options: Options) => Promise<A> => {
+  const hitNow = (key: string, given: Options): Option.Option<A> => {
     const options = accepted(given)
-    if (options === undefined || typeof make !== "function") return undefined
+    if (options === undefined) return Option.none()
     const call = callOf(key, Forms.own(given))
-    if (Result.isFailure(call)) return undefined
-    const hit = GetOrSet.hitNow(requests, call.success, clock, options.reads)
-    return Option.isSome(hit) ? hit : undefined
+    return Result.isFailure(call)
+      ? Option.none()
+      : GetOrSet.hitNow(requests, call.success, clock, options.reads)
   }
-  const promised = async (key: string, make: Compute<A>, given: Options): Promise<A> => {
-    const hit = sync(key, make, given)
-    if (hit !== undefined) return hit.value
+  return async (key, make, given) => {
+    const hit = typeof make === "function" ? hitNow(key, given) : Option.none()
+    if (Option.isSome(hit)) return hit.value
     const effect = Effect.flatMap(
-      Calls.compute(make, pending),
+      Effect.fromResult(Calls.compute(make, pending)),
       (make) => effectOf(key, make, Forms.own(given))
     )
     return await pending.count("loading", () => runUncounted(effect, given))
   }
-  return Object.assign(promised, { [Direct.sync]: sync })
 }

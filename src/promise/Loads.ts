@@ -1,7 +1,7 @@
 /** Calls the functions `load` and `loadMany` of a loading cache with promises. */
 import { Exit, Result } from "effect"
 import type { Call, Values } from "../access/loading/Ports.js"
-import * as Loading from "../api/Loading.js"
+import type * as Loading from "../api/Loading.js"
 import type { Settings } from "../cache/cached/Settings.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import type { CachedOptions, LoadContext } from "./Cached.js"
@@ -26,8 +26,7 @@ const contextOf = (load: Loading.Load): LoadContext => {
 }
 
 export const of =
-  <Id, A>({ load, loadMany }: CachedOptions<Id, A>, { match }: Settings) =>
-  (caller: Loading.Caller | undefined): Call["load"] =>
+  <Id, A>({ load, loadMany }: CachedOptions<Id, A>, { match }: Settings): Call["load"] =>
   (given, own, answer) => {
     const ids = given as Array<Id>
     const context = contextOf(own)
@@ -38,9 +37,5 @@ export const of =
       const values = match(ids, await loadMany!([...ids], context))
       return Result.match(values, { onFailure: Exit.fail, onSuccess: Exit.succeed })
     }
-    if (caller !== undefined) {
-      Object.assign(context, { [Loading.caller]: caller, [Loading.load]: own })
-    }
-    const values = caller === undefined ? running.run(own, work) : work()
-    values.then(answer, (error: unknown) => answer(Exit.die(error)))
+    running.run(own, work).then(answer, (error: unknown) => answer(Exit.die(error)))
   }

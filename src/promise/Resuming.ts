@@ -1,5 +1,6 @@
 /** A subscription that goes on after it has missed messages (`SubscribeOptions.onGap`). */
 import { Effect, Exit, Schedule, Scope, Stream } from "effect"
+import * as Wakeups from "../access/Wakeups.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as FailFast from "../cache/FailFast.js"
 import type { Channel } from "../cache/Messages.js"
@@ -10,7 +11,9 @@ const PAUSE_MILLIS = 100
 
 /** Ends when a node answers, even if only to say that the user may not read. */
 const whenServed = ({ alarms, read }: Requests.Requests): Effect.Effect<void> =>
-  Effect.callback<void>((resume) => Effect.sync(alarms.after(PAUSE_MILLIS, () => resume(Effect.void))))
+  Wakeups.callback<void>((resume) =>
+    Effect.sync(alarms.after(PAUSE_MILLIS, () => resume(Effect.void)))
+  )
     .pipe(
       Effect.andThen(read({ _tag: "Fetch", keys: [], purpose: "Peek" }, "linearizable")),
       Effect.retry({ while: ({ _tag }) => _tag === "Unavailable" }),
@@ -37,7 +40,9 @@ export const subscribe = <A>(channel: Channel<A>, onGap: () => unknown): Channel
         intake.end ? Effect.as(intake.end, Stream.empty) : Effect.failCause(cause)
       ),
       Stream.unwrap,
-      Stream.retry(Schedule.recurWhile(({ _tag }) => _tag === "MessagesLost")),
+      Stream.retry(($) =>
+        $(Schedule.forever).pipe(Schedule.while(({ input }) => input._tag === "MessagesLost"))
+      ),
       Stream.provideContext(yield* Effect.context<RaftCache>())
     )
     return Stream.catchTag(yield* open, "MessagesLost", () => resumed)

@@ -3,7 +3,7 @@
  * get simulated time and random numbers. All other code in the process, such as the test runner and
  * other tests, still gets the originals.
  */
-import { type Clock, GlobalValue } from "effect"
+import type { Clock } from "effect"
 import crypto from "node:crypto"
 import { syncBuiltinESMExports } from "node:module"
 import * as Random from "../raft/Random.js"
@@ -13,20 +13,17 @@ export type AnyFunction = (this: unknown, ...given: Array<unknown>) => unknown
 /** Random 32-bit numbers, which depend only on the seed. */
 export interface Chance {
   readonly word: () => number
-  /** Returns a number to use as the hash of an object that does not implement `Hash`. */
-  readonly hash: () => number
 }
 
 export const chance = (seed: number): Chance => {
-  const generator = (purpose: string) => {
-    let state = Random.seed(seed, purpose)
-    return (): number => {
+  let state = Random.seed(seed, "random numbers of programs")
+  return {
+    word: () => {
       const [next, value] = Random.next(state)
       state = next
       return value
     }
   }
-  return { word: generator("random numbers of programs"), hash: generator("hashes of objects") }
 }
 
 /** What a simulated program uses instead of the real world. */
@@ -104,7 +101,7 @@ const replaceTime = (replace: Replace, current: Current): void => {
         Reflect.construct(target, given.length > 0 ? given : [now()], self) as Date,
       get: (target, name) => name === "now" ? now : Reflect.get(target, name)
     }))
-  const nanos = (): bigint | undefined => current()?.clock.currentTimeNanosUnsafe()
+  const nanos = (): bigint | undefined => current()?.clock.monotonicTimeNanosUnsafe()
   replace(performance, "now", (original) => () => {
     const simulated = nanos()
     return simulated === undefined ? original.call(performance) : Number(simulated) / 1e6
@@ -189,21 +186,6 @@ const replaceChance = (replace: Replace, current: Current): void => {
     (word, least: number, limit?: number) =>
       limit === undefined ? word() % least : least + word() % (limit - least)
   )
-
-  // Take object hashes from a separate generator. Effect would call `Math.random` and cache the
-  // hash. Only the first run would make that call, so later runs with the same seed would get a
-  // shifted sequence of random numbers.
-  const hashes = GlobalValue.globalValue(
-    Symbol.for("effect/Hash/randomHashCache"),
-    () => new WeakMap<object, number>()
-  )
-  replace(hashes, "has", (original) => (self: object) => {
-    const isKnown = original.call(hashes, self) === true
-    const chance = current()?.chance
-    if (isKnown || chance === undefined) return isKnown
-    hashes.set(self, chance.hash() >>> 2)
-    return true
-  })
 }
 
 const fill = <A extends NodeJS.ArrayBufferView>(word: () => number, view: A): A => {

@@ -3,9 +3,8 @@
  * application's invariants, that `apply` is a pure function, and that a snapshot restores the
  * state.
  */
-import { Arbitrary, Inspectable, Result, Schema } from "effect"
-import * as FastCheck from "fast-check"
-import type { Definition } from "../machine/Definition.js"
+import { Inspectable, Result } from "effect"
+import type { Rules } from "../machine/Definition.js"
 import * as LogCommand from "../machine/LogCommand.js"
 import type { Outcome } from "../machine/Replica.js"
 import { Replica } from "../machine/Replica.js"
@@ -16,7 +15,7 @@ import * as PurityCheck from "./PurityCheck.js"
 
 export interface Options<State, Command> {
   readonly invariants: { readonly [name: string]: (state: State) => boolean }
-  /** Generates a random command. Default: any value of the schema. */
+  /** Generates a random command. Only simulated clients need it. */
   readonly command?: ((draw: Draw) => Command) | undefined
 }
 
@@ -58,7 +57,7 @@ interface CheckedMachine<State, Command, Answer> extends Machine {
 
 const copyOf = <State, Command, Answer>(
   replica: Replica<State, Command, Answer>,
-  definition: Definition<string, State, Command, Answer, unknown>
+  definition: Rules<State, Command, Answer>
 ): Replica<State, Command, Answer> => {
   const copy = new Replica(definition)
   const restoring = copy.restore()
@@ -68,10 +67,11 @@ const copyOf = <State, Command, Answer>(
 }
 
 export const makeChecked = <State, Command, Answer>(
-  definition: Definition<string, State, Command, Answer, unknown>
+  definition: Rules<State, Command, Answer>
 ): CheckedMachine<State, Command, Answer> => {
   const replica = new Replica(definition)
-  const encodePart = Schema.encodeSync(Schema.fromJsonString(definition.part))
+  const encodePart = (part: unknown): string =>
+    JSON.stringify(Result.getOrThrowWith(definition.part.encode(part), (why) => new Error(why)))
   const textOfState = (state: State): string =>
     Array.from(definition.snapshot(state), (part) => encodePart(part)).join("\n")
   /**
@@ -154,33 +154,13 @@ const rules: Invariant = {
   }
 }
 
-/**
- * Returns the generator of random client commands: `command` if given, or else one that generates
- * any value of the schema.
- */
-const commandsOf = <State, Command, Answer>(
-  definition: Definition<string, State, Command, Answer, unknown>,
-  command: Options<State, Command>["command"]
-): (draw: Draw) => Command => {
-  if (command !== undefined) return command
-  const codec = new Replica(definition)
-  // `submit` refuses the values that JSON cannot carry, so they never reach a replica.
-  const make = () =>
-    Arbitrary.make(definition.command as Schema.Schema<Command, unknown>)
-      .filter((command) => Result.isSuccess(codec.encode(command)))
-  // Create the generator lazily: `Arbitrary.make` fails for some schemas, and only simulated
-  // clients need the generator.
-  let arbitrary: ReturnType<typeof make> | undefined
-  return (draw) => FastCheck.sample(arbitrary ??= make(), { numRuns: 1, seed: draw(2 ** 31) })[0]!
-}
-
 export const make = <State, Command, Answer>(
-  definition: Definition<string, State, Command, Answer, unknown>,
+  definition: Rules<State, Command, Answer>,
   options: Options<State, Command>
 ): Application => {
   const { name, version = 1 } = definition
   const codec = new Replica(definition)
-  const commandOf = commandsOf(definition, options.command)
+
   const members = Array.from({ length: ANNOUNCING }, (_, node) => nodeId(node))
   const announcement = (draw: Draw): Uint8Array =>
     LogCommand.encode({
@@ -200,7 +180,7 @@ export const make = <State, Command, Answer>(
       if (version > 1 && kind < READS_PERCENT + ANNOUNCEMENTS_PERCENT) {
         return { kind: "write", bytes: announcement(draw) }
       }
-      return { kind: "write", bytes: Result.getOrThrow(codec.encode(commandOf(draw), id)) }
+      return { kind: "write", bytes: Result.getOrThrow(codec.encode(options.command!(draw), id)) }
     },
     describe: ({ bytes, kind }) => kind === "read" ? "read the state" : describe(bytes),
     describeAnswer: (bytes) => decoder.decode(bytes),

@@ -3,17 +3,19 @@
  * cache. With each command, the rules for state machines are checked (MachineApplication.ts).
  */
 import { Context, Effect } from "effect"
+import type { Rules } from "../machine/Definition.js"
 import * as MachineService from "../machine/MachineService.js"
 import type { Replica } from "../machine/Replica.js"
-import type { StateMachine } from "../machine/StateMachine.js"
+import { tagOf } from "../machine/Replicated.js"
 import type { Machine } from "../sim/Application.js"
 import * as MachineApplication from "./MachineApplication.js"
 import type { Replicas } from "./Replicas.js"
 import { SETTINGS } from "./Replicas.js"
 
-export const make = <Name extends string, State, Command, Answer>(
-  { definition, name }: StateMachine<Name, State, Command, Answer>
+export const make = <State, Command, Answer>(
+  definition: Rules<State, Command, Answer>
 ): Replicas => {
+  const { name } = definition
   const replicas = new WeakMap<Machine, Replica<State, Command, Answer>>()
   const machine = (): Machine => {
     const machine = MachineApplication.makeChecked(definition)
@@ -26,7 +28,7 @@ export const make = <Name extends string, State, Command, Answer>(
     provide: (node, machine, { reads } = SETTINGS) =>
       Effect.map(
         MachineService.make(name, node, replicas.get(machine)!, reads),
-        (service) => Context.make(MachineService.tagOf<Name, State, Command, Answer>(name), service)
+        (service) => Context.make(tagOf<string, State, Command, Answer>(name), service)
       ),
     isAwake: () => false
   }

@@ -16,13 +16,7 @@ const AWAITED: ReadonlyArray<readonly [RegExp, string]> = [
 export const awaitedBy = (type: string): string | undefined =>
   AWAITED.find(([pattern]) => pattern.test(type))?.[1]
 
-/**
- * Whether both asynchronous and synchronous functions create such a resource, as `scrypt` and
- * `scryptSync` do, or `gzip` and `gzipSync`. Programs may call the synchronous ones.
- */
-export const mayBeAwaited = (type: string): boolean => /REQUEST$|^ZLIB|^MESSAGEPORT/.test(type)
-
-/** The longest delay of a timer of Node.js. `Effect.never` keeps a process alive with it. */
+/** The longest delay of a timer of Node.js. `runMain` of Effect keeps a process alive with it. */
 export const NEVER_MILLIS = 2 ** 31 - 1
 
 const OWN_URL = new URL("..", import.meta.url)

@@ -2,24 +2,17 @@
  * What the nodes of a test's cluster replicate: the cache, or a state machine of the application
  * (MachineReplicas.ts).
  */
-import { type Context, Effect, Layer, type Scope } from "effect"
+import type { Context, Scope } from "effect"
+import { Effect, Layer } from "effect"
 import * as LocalStore from "../access/node/LocalStore.js"
-import type { RaftCache } from "../cache/CacheService.js"
 import * as NodeService from "../cache/node/NodeService.js"
 import type { Settings } from "../cache/Requests.js"
 import * as CacheMachine from "../kv/Machine.js"
 import * as Monitor from "../live/metrics/Monitor.js"
-import type { Replicated } from "../machine/MachineService.js"
 import type { Node } from "../node/Node.js"
 import type { Application, Machine } from "../sim/Application.js"
 import * as CacheApplication from "../sim/cache/CacheApplication.js"
 import { REQUEST_TIMEOUT_MILLIS } from "./TestScenario.js"
-
-/**
- * The services that programs may require. Each process provides one of them: the cache, or the
- * state machine of the application.
- */
-export type Provided = RaftCache | Replicated<string>
 
 export interface Replicas {
   /** The name of the application's state machine; undefined for the cache. */

@@ -2,8 +2,9 @@
  * A queue for each key. Callers in this process that want the same key take turns, in order of
  * arrival, so that only one of them at a time asks the cluster.
  */
-import { Deferred, Effect, FiberId } from "effect"
+import { Deferred, Effect } from "effect"
 import type { Key } from "../../contract/Key.js"
+import * as Wakeups from "../Wakeups.js"
 
 /** The place of a caller in the queue of a key. */
 export interface Turn {
@@ -60,7 +61,7 @@ export class LocalTurns {
   }
 
   #join(key: Key, arrival: number): Turn {
-    const caller: Caller = { arrival, begins: Deferred.makeUnsafe(FiberId.none) }
+    const caller: Caller = { arrival, begins: Deferred.makeUnsafe() }
     const queue = this.#queues.get(key) ?? new Set()
     this.#queues.set(key, queue.add(caller))
     if (queue.size === 1) begin(caller)
@@ -70,10 +71,10 @@ export class LocalTurns {
       if (next === undefined) this.#queues.delete(key)
       else begin(next)
     }
-    return { begins: Deferred.await(caller.begins), shared: () => caller.shared, leave }
+    return { begins: Wakeups.whenDone(caller.begins), shared: () => caller.shared, leave }
   }
 }
 
 /** Lets the caller proceed. A second call does nothing. */
 const begin = ({ begins }: Caller, result?: string): void =>
-  Deferred.doneUnsafe(begins, Effect.succeed(result))
+  void Deferred.doneUnsafe(begins, Effect.succeed(result))

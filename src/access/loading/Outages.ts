@@ -2,8 +2,10 @@
  * Notices that the cluster does not serve this process, so that loading caches go to their sources
  * without a timeout for each call. One fiber watches all requests, and only while some wait.
  */
-import { type Clock, Duration, Effect, Latch, type Scope } from "effect"
+import type { Clock, Scope } from "effect"
+import { Duration, Effect, Latch } from "effect"
 import type { Access, Answer, Cancel, Failure, Fetch, Fetched } from "../Access.js"
+import * as Wakeups from "../Wakeups.js"
 import { SlowWrites } from "./SlowWrites.js"
 
 const TICK_MILLIS = 50
@@ -68,7 +70,7 @@ export class Outages {
     const watch = Effect.forever(outages.#isNeeded.whenOpen(outages.#watch)).pipe(
       Effect.ensuring(Effect.sync(() => outages.#cancelProbe?.()))
     )
-    return Effect.as(Effect.forkScoped(Effect.interruptible(watch)), outages)
+    return Effect.as(Effect.forkScoped(watch), outages)
   }
 
   get isDown(): boolean {
@@ -110,16 +112,16 @@ export class Outages {
   }
 
   /** Counts ticks and not time, so that a pause of this process is not held against the cluster. */
-  readonly #watch: Effect.Effect<void> = Effect.gen(this, function*() {
+  readonly #watch: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const { clock, hasLeader } = this.#parts
-    const probe = Effect.callback<boolean>((resume) =>
+    const probe = Wakeups.callback<boolean>((resume) =>
       this.#probe(({ _tag }) => resume(Effect.succeed(_tag !== "Refused")))
     )
     const tick = clock.sleep(Duration.millis(TICK_MILLIS))
     let [silentMillis, leaderlessMillis] = [0, 0]
     while (silentMillis < SILENCE_MILLIS && leaderlessMillis < LEADERLESS_MILLIS) {
       if (this.#state === "Silent") break
-      if (this.#waiting.size + this.#queued.size === 0) return this.#isNeeded.closeUnsafe()
+      if (this.#waiting.size + this.#queued.size === 0) return void this.#isNeeded.closeUnsafe()
       if (this.#waiting.size === 0) this.#ping()
       this.slowWrites.tick()
       const [oldest] = this.#waiting

@@ -1,8 +1,10 @@
 /** What the loading caches of one process share, as long as its node or client lives. */
-import { Clock, Duration, Effect, FiberSet, type Scope } from "effect"
+import type { Scope } from "effect"
+import { Clock, Duration, Effect, FiberSet } from "effect"
 import type { AfterIo } from "../../base/ReadSlices.js"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Cancel } from "../Access.js"
+import * as Wakeups from "../Wakeups.js"
 import { Alarms } from "./Alarms.js"
 import type { Parts as OutageParts } from "./Outages.js"
 import { Outages } from "./Outages.js"
@@ -42,10 +44,9 @@ export interface Parts extends OutageParts, Pick<UnsentParts, "send"> {
 export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =>
   Effect.gen(function*() {
     const fibers = yield* FiberSet.make()
-    const run = yield* FiberSet.runtime(fibers)<never>()
-    // Through the scheduler, so that a timer does not inherit the context of a caller.
+    const run = Wakeups.detach(yield* FiberSet.runtime(fibers)<never>())
     const fork = (work: Effect.Effect<void>): Cancel => {
-      const fiber = run(Effect.interruptible(work), { immediate: false })
+      const fiber = run(work)
       return () => fiber.interruptUnsafe()
     }
     const timerOf = (clock: Clock.Clock) => ({
@@ -54,7 +55,10 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
         fork(Effect.map(clock.sleep(Duration.millis(millis)), work))
     })
     const { afterIo, clock, send } = parts
-    const unsent = new Unsent({ send, fork: (work) => fork(Effect.provideService(work, Clock.Clock, clock)) })
+    const unsent = new Unsent({
+      send,
+      fork: (work) => fork(Effect.provideService(work, Clock.Clock, clock))
+    })
     const closers = new Set<() => void>()
     let isClosed = false
     yield* Effect.addFinalizer(() =>

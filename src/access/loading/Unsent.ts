@@ -123,7 +123,7 @@ export class Unsent {
   }
 
   /** Keys that the cluster rejects together are tried in halves, to find the one that it means. */
-  readonly #repeat: Effect.Effect<void> = Effect.gen(this, function*() {
+  readonly #repeat: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     let most = DELETED_KEYS
     while (this.#bytes > 0) {
       const debts = this.#keys.size > 0 ? this.#keys : this.#prefixes
@@ -134,13 +134,16 @@ export class Unsent {
         debts === this.#keys ? { _tag: "Keys", keys: names } : { _tag: "Prefix", prefix: names[0]! }
       ))
       this.isSending = false
-      if (Result.isFailure(result) && result.failure._tag !== "Invalid") yield* Effect.sleep(RETRY_MILLIS)
-      else if (Result.isFailure(result) && names.length > 1) most = names.length >> 1
+      if (Result.isFailure(result) && result.failure._tag !== "Invalid") {
+        yield* Effect.sleep(RETRY_MILLIS)
+      } else if (Result.isFailure(result) && names.length > 1) most = names.length >> 1
       else {
         most = Math.min(2 * most, DELETED_KEYS)
         this.deliveries++
         for (const [name, debt] of sent) {
-          if (Result.isFailure(result)) debt.report("NotInvalidated", name, Cause.fail(result.failure))
+          if (Result.isFailure(result)) {
+            debt.report("NotInvalidated", name, Cause.fail(result.failure))
+          }
           if (debts.get(name) !== debt) continue
           debts.delete(name)
           this.#bytes -= ENTRY_BYTES + name.length

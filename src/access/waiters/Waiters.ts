@@ -7,7 +7,8 @@
  * A waiter has at most one pop in flight and never ends before it knows that pop's outcome. So an
  * item that was taken is returned to its waiter, or the waiter is told that the outcome is unknown.
  */
-import { Clock, Duration, Effect, FiberRef, FiberSet, type Scope } from "effect"
+import type { Scope } from "effect"
+import { Clock, Duration, Effect, FiberSet, Scheduler } from "effect"
 import type { AfterIo } from "../../base/ReadSlices.js"
 import type { Words } from "../../contract/Command.js"
 import * as Command from "../../contract/Command.js"
@@ -416,24 +417,18 @@ export const make = (
 ): Effect.Effect<Waiters, never, Scope.Scope> =>
   Effect.gen(function*() {
     const clock = yield* Clock.Clock
-    const scheduler = yield* FiberRef.get(FiberRef.currentScheduler)
+    const dispatcher = (yield* Scheduler.Scheduler).makeDispatcher()
     const fork = yield* FiberSet.makeRuntime()
     const waiters = new Waiters({
       node,
       store,
       nowMillis: () => monotonicMillis(clock),
       after: (millis, work) => {
-        let isWanted = true
-        const wake = Effect.sync(() => isWanted ? work() : undefined)
-        const fiber = fork(Effect.interruptible(Effect.delay(wake, Duration.millis(millis))))
-        return () => {
-          // An interruption takes effect only in a later task.
-          isWanted = false
-          fiber.unsafeInterruptAsFork(fiber.id())
-        }
+        const fiber = fork(Effect.delay(Effect.sync(work), Duration.millis(millis)))
+        return () => fiber.interruptUnsafe()
       },
-      soon: (work) => scheduler.scheduleTask(work, 0),
-      afterIo: afterIo ?? ((work) => scheduler.scheduleTask(work, Background.PRIORITY))
+      soon: (work) => dispatcher.scheduleTask(work, 0),
+      afterIo: afterIo ?? ((work) => dispatcher.scheduleTask(work, Background.PRIORITY))
     })
     yield* Effect.addFinalizer(() => Effect.sync(() => waiters.close()))
     return waiters

@@ -1,5 +1,5 @@
 /**
- * `raftcache/cluster`: the cache as the storage of `@effect/cluster`, which then needs no database.
+ * `raftcache/cluster`: the cache as the storage of `effect/cluster`, which then needs no database.
  */
 export { layerMessageStorage } from "./MessageStore.js"
 export type { MessageStoreOptions } from "./MessageStore.js"

@@ -1,12 +1,11 @@
 /**
- * Keeps an in-memory copy of a collection's entries, so that an adapter such as QueueStore.ts need
+ * Keeps an in-memory copy of a collection's entries, so that an adapter such as RunnerStore.ts need
  * not scan all keys of the cache. To update the copy, it reads only the new changes.
  */
 import { Effect, Semaphore, Stream } from "effect"
+import type * as RaftCache from "../../cache/Api.js"
 import * as CacheError from "../../cache/CacheError.js"
 import type { Change } from "../../cache/Keys.js"
-import type * as RaftCache from "../../cache/RaftCache.js"
-import * as AsyncContext from "../../live/AsyncContext.js"
 
 export type Request<A> = Effect.Effect<
   A,
@@ -24,8 +23,6 @@ export interface Copy<V> {
 export interface Follower {
   /** Applies all writes that were acknowledged before to the copy. */
   readonly update: Request<void>
-  /** Waits for the first write of an entry since the last update. */
-  readonly nextWrite: Request<void>
 }
 
 export const follow = <V>(collection: RaftCache.Collection<V>, copy: Copy<V>): Follower => {
@@ -45,8 +42,7 @@ export const follow = <V>(collection: RaftCache.Collection<V>, copy: Copy<V>): F
   )
   const update = Stream.runForEachWhile(changes, (change) => Effect.sync(() => apply(change)))
   return {
-    update: AsyncContext.keep(Semaphore.makeUnsafe(1).withPermits(1)(update)),
-    nextWrite: Stream.runForEachWhile(changes, ({ _tag }) => Effect.succeed(_tag !== "Set"))
+    update: Semaphore.makeUnsafe(1).withPermit(update)
   }
 }
 
@@ -55,7 +51,7 @@ interface Listed<A> {
   readonly revision: number
 }
 
-export interface Listing<A> extends Pick<Follower, "nextWrite"> {
+export interface Listing<A> {
   /**
    * The entries that exist now, by key, in the order in which they were last written. The next use
    * of `entries` changes the returned map.
@@ -70,7 +66,7 @@ export const make = <V, A>(
 ): Listing<A> => {
   const listed = new Map<string, Listed<A>>()
   let hasOrder = true
-  const { nextWrite, update } = follow(collection, {
+  const { update } = follow(collection, {
     set: (key, value, revision) => {
       // Delete the entry first: otherwise it would keep its old position in the map.
       listed.delete(key)
@@ -90,5 +86,5 @@ export const make = <V, A>(
     hasOrder = true
     return listed
   }
-  return { entries: Effect.map(update, inOrder), nextWrite }
+  return { entries: Effect.map(update, inOrder) }
 }

@@ -4,7 +4,7 @@
  * are due next week.
  */
 import { Effect } from "effect"
-import type * as RaftCache from "../../cache/RaftCache.js"
+import type * as RaftCache from "../../cache/Api.js"
 import * as Listing from "./Listing.js"
 import type { Request, Unprocessed } from "./StoredRequest.js"
 import * as StoredRequest from "./StoredRequest.js"
@@ -66,36 +66,81 @@ class Unfinished implements Listing.Copy<Request> {
   }
 }
 
+/** The tag of the requests by which a workflow learns who waits for it. */
+export const PARENT = "parent"
+
+/** The ids of those requests, by entity. A workflow asks for them whenever it ends. */
+class Parents implements Listing.Copy<Request> {
+  readonly #ids = new Map<string, Set<string>>()
+  readonly #entities = new Map<string, string>()
+
+  set(id: string, { envelope }: Request): void {
+    if (envelope.tag !== PARENT) return
+    const entity = StoredRequest.entityOf(envelope.address)
+    this.#entities.set(id, entity)
+    this.#ids.set(entity, (this.#ids.get(entity) ?? new Set<string>()).add(id))
+  }
+
+  delete(id: string): void {
+    const entity = this.#entities.get(id)
+    if (entity === undefined) return
+    this.#entities.delete(id)
+    const ids = this.#ids.get(entity)!
+    if (ids.delete(id) && ids.size === 0) this.#ids.delete(entity)
+  }
+
+  clear(): void {
+    this.#ids.clear()
+    this.#entities.clear()
+  }
+
+  of(entity: string): Array<string> {
+    return [...this.#ids.get(entity) ?? []]
+  }
+}
+
 export interface Inbox {
   /**
    * Returns a request again and again until it is processed: Effect Cluster skips requests that are
    * in progress. Returns any other kind of message, such as an interruption, only once.
+   * So a read has no limit: the requests in progress would keep all later ones out.
    */
   readonly read: (
     shards: ReadonlyArray<string>,
-    now: number
+    now: number,
+    /** Leaves out the messages to all other entities (`StoredRequest.entityOf`). */
+    entities?: ReadonlySet<string>
   ) => Listing.Request<Array<Unprocessed>>
+  /** The ids of the requests to an entity that have the tag `PARENT`. */
+  readonly parentsOf: (entity: string) => Listing.Request<Array<string>>
   /** Lets `read` return all messages again, for a process that has locked further shards. */
   readonly reset: Effect.Effect<void>
 }
 
 export const make = (requests: RaftCache.Collection<Request>): Inbox => {
-  const unfinished = new Unfinished()
-  const { update } = Listing.follow(requests, unfinished)
+  const [unfinished, parents] = [new Unfinished(), new Parents()]
+  const both = [unfinished, parents]
+  const { update } = Listing.follow(requests, {
+    set: (id, request) => both.forEach((copy) => copy.set(id, request)),
+    delete: (id) => both.forEach((copy) => copy.delete(id)),
+    clear: () => both.forEach((copy) => copy.clear())
+  })
   let delivered = new Set<string>()
   return {
-    read: (shards, now) =>
+    read: (shards, now, entities) =>
       Effect.map(update, () => {
         const before = delivered
-        delivered = new Set()
+        delivered = new Set(entities && before)
         const isNew = ({ envelope }: Unprocessed): boolean => {
           if (envelope._tag === "Request") return true
           delivered.add(envelope.id)
           return !before.has(envelope.id)
         }
         return unfinished.due(shards, now)
+          .filter(({ envelope }) => entities?.has(StoredRequest.entityOf(envelope.address)) ?? true)
           .flatMap((request) => StoredRequest.unprocessed(request, now).filter(isNew))
       }),
+    parentsOf: (entity) => Effect.map(update, () => parents.of(entity)),
     reset: Effect.sync(() => delivered.clear())
   }
 }

@@ -1,12 +1,12 @@
 /**
  * Stores the messages of Effect Cluster in the cache (StoredRequest.ts).
  */
-import { PersistenceError } from "@effect/cluster/ClusterError"
-import * as MessageStorage from "@effect/cluster/MessageStorage"
-import * as Snowflake from "@effect/cluster/Snowflake"
 import { Duration, Effect, Layer, Option, Result, Stream } from "effect"
+import { PersistenceError } from "effect/cluster/ClusterError"
+import * as MessageStorage from "effect/cluster/MessageStorage"
+import * as Snowflake from "effect/cluster/Snowflake"
 import * as AdapterService from "../../cache/AdapterService.js"
-import * as RaftCache from "../../cache/RaftCache.js"
+import * as RaftCache from "../../cache/Api.js"
 import * as MessageInbox from "./MessageInbox.js"
 import * as Options from "./Options.js"
 import type { Message, Request, Table } from "./StoredRequest.js"
@@ -58,20 +58,34 @@ const change =
       })
     )
 
-/** Deletes the requests to an entity. To find them, it reads every key of the cache. */
-const clear = ({ idKey, requests }: Table, { entityId, entityType }: Message["address"]) =>
-  requests.entries().pipe(
-    Stream.filter(([, { envelope: { address } }]) =>
-      address.entityId === entityId && address.entityType === entityType
+/** Reads every key of the cache to find these requests. */
+const scan = ({ requests }: Table, isWanted: (request: Request) => boolean) =>
+  Stream.filter(Stream.map(requests.entries(), ([, request]) => request), isWanted)
+
+/** Deletes at most `limit` requests that are still wanted by then, and returns their number. */
+const remove = (table: Table, isWanted: (request: Request) => boolean, limit = Infinity) =>
+  scan(table, isWanted).pipe(
+    Stream.take(limit),
+    Stream.filterEffect(({ envelope: { requestId }, primaryKey }) =>
+      RaftCache.transaction((tx) =>
+        Result.map(table.requests.in(tx).get(requestId), (found) => {
+          if (!Option.exists(found, isWanted)) return false
+          table.requests.in(tx).delete(requestId)
+          if (primaryKey !== null) tx.delete(table.idKey(primaryKey))
+          return true
+        })
+      )
     ),
-    Stream.runForEach(([id, { primaryKey }]) =>
-      RaftCache.transaction((tx) => {
-        requests.in(tx).delete(id)
-        if (primaryKey !== null) tx.delete(idKey(primaryKey))
-        return Result.void
-      })
-    )
+    Stream.runCount
   )
+
+const isTo = (address: Omit<Message["address"], "shardId">) => ({ envelope }: Request): boolean =>
+  envelope.address.entityId === address.entityId &&
+  envelope.address.entityType === address.entityType
+
+const hasEndedBefore = (request: Request, millis: number): boolean =>
+  StoredRequest.isFinished(request) &&
+  Snowflake.timestamp(Snowflake.Snowflake(request.replies.at(-1)!.id)) < millis
 
 /** The storage for encoded messages. `layerMessageStorage` adds their encoding and decoding. */
 export const makeEncoded = (
@@ -80,7 +94,7 @@ export const makeEncoded = (
   Effect.map(AdapterService.patient, (cache) => {
     const table = StoredRequest.tableOf(prefix)
     const inbox = MessageInbox.make(table.requests)
-    const update = change(table, Duration.toMillis(keepFinished))
+    const update = change(table, Duration.toMillis(Duration.fromInputUnsafe(keepFinished)))
     const run = <A, E>(request: Effect.Effect<A, E, RaftCache.RaftCache>) =>
       request.pipe(
         // A stale read could miss a request, and the reply to it would then be dropped.
@@ -105,18 +119,51 @@ export const makeEncoded = (
           )).pipe(Effect.as(MessageStorage.SaveResultEncoded.Success())),
       saveReply: (reply) =>
         run(update(reply.requestId, (request) => StoredRequest.withReply(request, reply))),
-      clearReplies: (id) =>
-        run(update(String(id), (request) => Result.succeed(StoredRequest.withoutReplies(request)))),
+      clearReplies: (id, options) =>
+        run(
+          update(
+            String(id),
+            (request) =>
+              Result.succeed(
+                StoredRequest.withoutReplies(request, options?.expectedReplyId?.toString())
+              )
+          )
+        ),
+      requestsForAddress: ({ address, tag }) =>
+        tag === MessageInbox.PARENT
+          ? Effect.flatMap(
+            run(inbox.parentsOf(StoredRequest.entityOf(address))),
+            (ids) => fromEach(ids, ({ envelope }) => [envelope])
+          )
+          : scan(table, (request) => request.envelope.tag === tag && isTo(address)(request)).pipe(
+            Stream.map(({ envelope }) => envelope),
+            Stream.runCollect,
+            run
+          ),
       requestIdForPrimaryKey: (key) =>
         run(Effect.map(cache.get(table.idKey(key)), Option.map((id) => Snowflake.Snowflake(id)))),
       repliesFor: (ids) => fromEach(ids, StoredRequest.unconfirmed),
       repliesForUnfiltered: (ids) => fromEach(ids, ({ replies }) => replies),
-      unprocessedMessages: (shards, now) => run(inbox.read(shards, now)),
+      unprocessedMessages: (shards, now, { addresses } = {}) =>
+        run(inbox.read(shards, now, addresses && new Set(addresses.map(StoredRequest.entityOf)))),
       unprocessedMessagesById: (ids, now) =>
         fromEach(ids, (request) => StoredRequest.unprocessed(request, now)),
-      resetAddress: () => inbox.reset,
+      resetRequests: () => Effect.void,
+      resetAddresses: () => inbox.reset,
       resetShards: () => inbox.reset,
-      clearAddress: (address) => run(clear(table, address))
+      clearAddress: (address) => Effect.asVoid(run(remove(table, isTo(address)))),
+      deleteProcessed: ({ completedBefore, entityType, limit }) =>
+        run(
+          remove(
+            table,
+            (request) =>
+              request.envelope.address.entityType === entityType &&
+              hasEndedBefore(request, completedBefore),
+            limit
+          )
+        ),
+      // There is no database whose writes could be committed together with a reply.
+      withTransaction: (effect) => effect
     }
   })
 
@@ -139,10 +186,9 @@ export const layerMessageStorage = (
       const checked = yield* Options.check("layerMessageStorage", options, "keepFinished")
       yield* WorkflowRetention.run(
         StoredRequest.tableOf(checked.prefix),
-        Duration.toMillis(checked.keepFinished ?? Infinity)
+        checked.keepFinished ?? Infinity
       ).pipe(
         Effect.provideServiceEffect(RaftCache.RaftCache, AdapterService.patient),
-        Effect.interruptible,
         Effect.forkScoped
       )
       return yield* MessageStorage.makeEncoded(yield* makeEncoded(checked))

@@ -2,7 +2,8 @@
  * Checks the options of an adapter, for callers without types. A mistake is a defect, because the
  * layers of adapters have no errors in their types.
  */
-import { type Duration, Effect } from "effect"
+import type { Duration } from "effect"
+import { Effect, Result } from "effect"
 import * as OptionNames from "../../api/OptionNames.js"
 import * as Arguments from "../../cache/Arguments.js"
 
@@ -10,13 +11,15 @@ type Options<Name extends string> =
   & { readonly prefix: string }
   & { readonly [_ in Name]?: Duration.Input | undefined }
 
+type Checked<Name extends string> = { readonly prefix: string } & { readonly [_ in Name]?: number }
+
 /** `durations` are the names of the options of the layer `layer` besides `prefix`. */
 export const check = <Name extends string = never>(
   layer: string,
   given: Options<NoInfer<Name>>,
   ...durations: ReadonlyArray<Name>
-): Effect.Effect<Options<Name>> =>
-  Effect.gen(function*() {
+): Effect.Effect<Checked<Name>> =>
+  Effect.fromResult(Result.gen(function*() {
     const mistake = OptionNames.mistakeIn(layer, given, ["prefix", ...durations])
     if (mistake !== undefined) return yield* Arguments.invalid(mistake)
     const prefix = yield* Arguments.text(`the option prefix of ${layer}`, given.prefix)
@@ -25,5 +28,5 @@ export const check = <Name extends string = never>(
       const duration = given[name]
       if (duration !== undefined) checked[name] = yield* Arguments.millis(name, duration)
     }
-    return checked as Options<Name>
-  }).pipe(Effect.orDie)
+    return checked as Checked<Name>
+  })).pipe(Effect.orDie)

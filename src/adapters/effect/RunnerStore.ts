@@ -1,12 +1,13 @@
 /**
  * Stores the runners of Effect Cluster as keys of the cache, and their locks on shards as leases.
  */
-import { PersistenceError } from "@effect/cluster/ClusterError"
-import * as RunnerStorage from "@effect/cluster/RunnerStorage"
-import { type Duration, Effect, Exit, Layer, Option, Result, Schema, Scope } from "effect"
+import type { Duration } from "effect"
+import { Effect, Exit, Layer, Option, Result, Schema, Scope } from "effect"
+import { PersistenceError } from "effect/cluster/ClusterError"
+import * as RunnerStorage from "effect/cluster/RunnerStorage"
 import * as AdapterService from "../../cache/AdapterService.js"
+import * as RaftCache from "../../cache/Api.js"
 import * as Lease from "../../cache/Lease.js"
-import * as RaftCache from "../../cache/RaftCache.js"
 import * as Listing from "./Listing.js"
 import * as Options from "./Options.js"
 
@@ -39,7 +40,7 @@ const makeLocks = (prefix: string, ttl: Duration.Input) =>
     const releaseAll = Effect.suspend(() =>
       Effect.forEach([...held.keys()], release, { concurrency: "unbounded", discard: true })
     )
-    const all = yield* Effect.scopeWith((scope) => Scope.fork(scope, "parallel"))
+    const all = yield* Effect.flatMap(Effect.scope, (scope) => Scope.fork(scope, "parallel"))
 
     /** Locks a shard, unless another runner has locked it. */
     const acquire = (shard: string) =>
@@ -52,7 +53,6 @@ const makeLocks = (prefix: string, ttl: Duration.Input) =>
           if (Option.isNone(lease)) return yield* Scope.close(scope, Exit.void)
           held.set(shard, scope)
           yield* Effect.catch(lease.value.lost, () => release(shard)).pipe(
-            Effect.interruptible,
             Effect.forkIn(scope)
           )
           yield* Scope.addFinalizer(scope, Effect.sync(() => held.delete(shard)))
@@ -108,19 +108,21 @@ export const layerRunnerStorage = (
               return machineId
             })
           )),
-        unregister: (address) => run(runners.delete(address)),
+        unregister: (address) => Effect.asVoid(run(runners.delete(address))),
         getRunners: run(Effect.map(
           registered.entries,
           (entries) => Array.from(entries.values(), ({ summary }) => summary)
         )),
         setRunnerHealth: (address, healthy) =>
-          run(runners.modify(address, (runner) => ({ ...runner, healthy }))),
+          Effect.asVoid(run(runners.modify(address, (runner) => ({ ...runner, healthy })))),
         acquire: (_, shards) => run(locks.acquireFree(shards)),
         // If this process is cut off from the cluster, this write fails. Effect Cluster then stops
         // the entities of this process before the leases of their shards end.
-        refresh: (address, shards) =>
+        refresh: (address, shards, options) =>
           run(Effect.map(
-            runners.getAndTouch(address),
+            options?.heartbeat === false
+              ? runners.get(address, "linearizable")
+              : runners.getAndTouch(address),
             () => shards.filter((shard) => locks.held.has(shard))
           )),
         release: (_, shard) => locks.release(shard),

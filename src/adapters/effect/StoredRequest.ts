@@ -1,12 +1,13 @@
 /**
  * A request of Effect Cluster as the cache stores it: one key, whose value also contains the
- * replies and the messages that concern the request, such as interruptions. Processes of earlier
- * releases read and write the same keys and values.
+ * replies and the messages that concern the request, such as interruptions.
  */
-import type { Envelope } from "@effect/cluster/Envelope"
-import type * as MessageStorage from "@effect/cluster/MessageStorage"
-import { Option, Result, Schema } from "effect"
-import * as RaftCache from "../../cache/RaftCache.js"
+import { Option, Result } from "effect"
+import type * as Envelope from "effect/cluster/Envelope"
+import type * as MessageStorage from "effect/cluster/MessageStorage"
+import * as RaftCache from "../../cache/Api.js"
+import * as CollectionCalls from "../../cache/CollectionCalls.js"
+import * as StoredJson from "../../cache/StoredJson.js"
 import * as Names from "./Names.js"
 
 export type Message = Envelope.Encoded
@@ -37,9 +38,11 @@ export interface Table {
 }
 
 export const tableOf = (prefix: string): Table => ({
-  requests: RaftCache.collection(Schema.Any as Schema.Schema<Request>, {
-    prefix: `${prefix}request:`
-  }),
+  requests: CollectionCalls.fromConverter(
+    CollectionCalls.converterOf(StoredJson.unchecked<Request>, undefined, {
+      prefix: `${prefix}request:`
+    })
+  ),
   requestKey: (id) => `${prefix}request:${id}`,
   idKey: (primaryKey) => Names.key(`${prefix}key:${primaryKey}`)
 })
@@ -111,12 +114,15 @@ export const withReply = (
   )
 }
 
-export const withoutReplies = (request: Request): Request => ({
-  ...request,
-  replies: [],
-  confirmed: null,
-  more: []
-})
+/** With `expected`, only if that is the id of the last reply. */
+export const withoutReplies = (request: Request, expected: string | undefined): Request =>
+  expected !== undefined && request.replies.at(-1)?.id !== expected
+    ? request
+    : { ...request, replies: [], confirmed: null, more: [] }
+
+/** Names the entity of an address, whichever shard it is in. */
+export const entityOf = ({ entityId, entityType }: Omit<Message["address"], "shardId">): string =>
+  JSON.stringify([entityType, entityId])
 
 /** Adds an interruption, or the confirmation of a reply and of all replies before it. */
 export const withMessage = (request: Request, message: Message): Request => {

@@ -11,15 +11,15 @@
  * The names and payloads are those of `ClusterWorkflowEngine`.
  */
 import { Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
+import * as RaftCache from "../../cache/Api.js"
 import * as Keys from "../../cache/Keys.js"
-import * as RaftCache from "../../cache/RaftCache.js"
 import type { Request, Table } from "./StoredRequest.js"
 import * as StoredRequest from "./StoredRequest.js"
 
 /** The beginning of the entity types of workflows, and so of the primary keys of their requests. */
 const WORKFLOW = "Workflow/"
 const CLOCK = "Workflow/-/DurableClock"
-const PARENT = "~@effect/workflow/parent"
+const PARENT = "~effect/cluster/ClusterWorkflowEngine/payloadParentKey"
 
 /** How many requests are corrected at once. */
 const CONCURRENCY = 64

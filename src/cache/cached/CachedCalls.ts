@@ -1,4 +1,4 @@
-/** `cachedCalls` for Effect 3 (docs/caching.md#cachedcalls). */
+/** `cachedCalls` for Effect (docs/caching.md#cachedcalls). */
 import type { Effect, Scope } from "effect"
 import * as Shared from "../../api/CachedCalls.js"
 import type { DurationInput, RaftCache, ReadError } from "../CacheService.js"

@@ -5,7 +5,7 @@
 import { Clock, Context, Effect, Layer, Option, Result } from "effect"
 import * as Headcount from "../../access/node/Headcount.js"
 import * as LocalStore from "../../access/node/LocalStore.js"
-import * as AsyncContext from "../../live/AsyncContext.js"
+import * as Wakeups from "../../access/Wakeups.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import { Node } from "../../node/Node.js"
 import * as MembershipRefusals from "../../node/requests/MembershipRefusals.js"
@@ -53,11 +53,10 @@ const check = (change: MembersChange): Result.Result<Change, Invalid> =>
     }
   })
 
-const changeMembers = (node: Node["Service"]) => (change: Change): Effect.Effect<number, WriteError> =>
-  Effect.callback((resume) => {
-    node.changeMembers(
-      change,
-      AsyncContext.bind((outcome) => {
+const changeMembers =
+  (node: Node["Service"]) => (change: Change): Effect.Effect<number, WriteError> =>
+    Wakeups.callback((resume) => {
+      node.changeMembers(change, (outcome) => {
         switch (outcome._tag) {
           case "MembershipChanged":
             return resume(Effect.succeed(outcome.index))
@@ -68,13 +67,10 @@ const changeMembers = (node: Node["Service"]) => (change: Change): Effect.Effect
           case "Refused":
             return resume(CacheError.unavailable(outcome))
           case "UnknownOutcome":
-            return resume(
-              new UnknownOutcome({ message: LATE })
-            )
+            return resume(new UnknownOutcome({ message: LATE }))
         }
       })
-    )
-  })
+    })
 
 /**
  * Offers the node's replica of the cache as the service `RaftCache`. `clock` is the clock of the
@@ -102,7 +98,10 @@ export const layer = (
         metrics: Effect.sync(() => monitor.metrics() + requests.loadFigures.metrics()),
         members: Effect.sync(() => node.status().membership),
         changeMembers: (change) =>
-          Traces.traced(() => "RAFT MEMBERS", Effect.flatMap(check(change), changeMembers(node))),
+          Traces.traced(
+            () => "RAFT MEMBERS",
+            Effect.flatMap(Effect.fromResult(check(change)), changeMembers(node))
+          ),
         stopped: yield* Lifetime.untilClosed(node.stopped),
         [CacheService.node]: requests
       })

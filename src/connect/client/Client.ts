@@ -3,8 +3,10 @@
  * is not a member. It takes its connections, time and chance from services, so that the simulator
  * runs the same code as an application.
  */
-import { Clock, Deferred, Duration, Effect, FiberHandle, Random, type Scope } from "effect"
+import type { Scope } from "effect"
+import { Clock, Deferred, Duration, Effect, FiberHandle, Random } from "effect"
 import type { Access } from "../../access/Access.js"
+import * as Wakeups from "../../access/Wakeups.js"
 import * as PseudoRandom from "../../base/PseudoRandom.js"
 import * as ClientCommand from "../../contract/ClientCommand.js"
 import type { LinkFailure } from "../../service/ClientNetwork.js"
@@ -59,8 +61,8 @@ export const make = (
     const randomBytes = settings.randomBytes ??
       ((length: number) => Uint8Array.from({ length }, () => draw(256)))
     const connected = yield* Deferred.make<void, LinkFailure>()
-    const fork = Effect.runForkWith(yield* Effect.context<never>())
-    const sleep = yield* FiberHandle.runtime(yield* FiberHandle.make<void>())<never>()
+    const fork = Wakeups.detach(Effect.runForkWith(yield* Effect.context<never>()))
+    const sleep = Wakeups.detach(yield* FiberHandle.makeRuntime<never, never, void>())
     const nowMillis = (): number => monotonicMillis(clock)
     let armedFor = Infinity
     const tick = Effect.sync(() => {
@@ -81,7 +83,7 @@ export const make = (
       name: `client-${hex.join("")}`,
       secret: () => String.fromCharCode(...randomBytes(ClientCommand.SECRET_BYTES)),
       draw,
-      log: (level, message) => void fork(Effect.logWithLevel(level, message), { immediate: false }),
+      log: (level, message) => void fork(Effect.logWithLevel(level)(message)),
       nowMillis,
       wakeAt: (millis) => {
         if (millis >= armedFor) return
@@ -89,15 +91,14 @@ export const make = (
         const waited = Effect.suspend(() =>
           millis > nowMillis() ? clock.sleep(Duration.millis(millis - nowMillis())) : Effect.void
         )
-        // Through the scheduler, so that the timer does not inherit the context of a caller.
-        sleep(Effect.andThen(Effect.interruptible(waited), tick), { immediate: false })
+        sleep(Effect.andThen(waited, tick))
       },
-      defer: (task) => void fork(Effect.sync(task), { immediate: false }),
+      defer: (task) => void fork(Effect.sync(task)),
       connected: (failure) =>
         Deferred.doneUnsafe(connected, failure === undefined ? Effect.void : Effect.fail(failure))
     })
     yield* Effect.addFinalizer(() =>
-      Effect.callback<void>((resume) => session.close(() => resume(Effect.void)))
+      Wakeups.callback<void>((resume) => session.close(() => resume(Effect.void)))
     )
     session.tick(0)
     const { hasLeader, near, outage, pending } = session
@@ -107,6 +108,6 @@ export const make = (
       hasLeader,
       outage,
       pending,
-      connected: Deferred.await(connected)
+      connected: Wakeups.whenDone(connected)
     }
   })

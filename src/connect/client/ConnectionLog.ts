@@ -1,8 +1,8 @@
 /** Tells the application's log when a client cannot use a node, and when it has one again. */
-import { LogLevel } from "effect"
+import type { LogLevel } from "effect"
 import type { Trouble } from "./Connection.js"
 
-export type Log = (level: LogLevel.LogLevel, message: string) => void
+export type Log = (level: LogLevel.Severity, message: string) => void
 
 export class ConnectionLog {
   readonly #log: Log

@@ -1,15 +1,17 @@
 /** Converts the definition of a state machine for Effect, and makes its methods with promises. */
-import { Effect, type Layer } from "effect"
+import type { Layer } from "effect"
+import { Context, Effect } from "effect"
 import * as Arguments from "../../cache/Arguments.js"
 import * as Forms from "../../cache/CallOptions.js"
-import * as StateMachine from "../../machine/StateMachine.js"
+import type { Rules } from "../../machine/Definition.js"
+import { rulesOf } from "../../machine/Definition.js"
+import type { Replicated } from "../../machine/Replicated.js"
+import { tagOf } from "../../machine/Replicated.js"
 import * as Calls from "../Calls.js"
 import * as Opening from "../Opening.js"
 import type { MachineDefinition, OpenMachine } from "../PromiseMachine.js"
 import { RaftCacheError } from "../RaftCacheError.js"
 import * as StandardSchema from "../StandardSchema.js"
-
-type Machine<State, Command, Answer> = StateMachine.StateMachine<string, State, Command, Answer>
 
 const isFunction = (given: unknown): boolean => typeof given === "function"
 
@@ -30,32 +32,38 @@ const MEMBERS: ReadonlyArray<readonly [string, (given: unknown) => boolean, expe
 /** Throws if a member is missing, which would otherwise be found only at the first snapshot. */
 export const machineOf = <State, Command, Answer, Part>(
   definition: MachineDefinition<State, Command, Answer, Part>
-): Machine<State, Command, Answer> => {
+): Rules<State, Command, Answer> => {
   for (const [name, isRight, expected] of MEMBERS) {
     if (isRight(Object(definition)[name])) continue
     throw new RaftCacheError("Invalid", `"${name}" of the state machine must be ${expected}`)
   }
-  return StateMachine.make<string, State, Command, Answer, Part>({
-    ...definition,
-    command: StandardSchema.toEffect(definition.command),
-    part: StandardSchema.toEffect(definition.part)
+  return rulesOf(definition, {
+    command: StandardSchema.toStored(definition.command),
+    part: StandardSchema.toStored(definition.part)
   })
 }
 
 /** Starts the node that `layer` describes, without waiting for a majority. */
 export const start = <State, Command, Answer>(
-  machine: Machine<State, Command, Answer>,
-  layer: Layer.Layer<StateMachine.Replicated<string>, Calls.Failure>,
+  { name }: Rules<State, Command, Answer>,
+  layer: Layer.Layer<Replicated<string>, Calls.Failure>,
   signal?: AbortSignal
-): Promise<OpenMachine<State, Command, Answer>> =>
-  Opening.start(layer, signal, machine.stopped, (runtime) => {
-    const run = Calls.runner(runtime)
+): Promise<OpenMachine<State, Command, Answer>> => {
+  const tag = tagOf<string, State, Command, Answer>(name)
+  return Opening.start(layer, signal, tag.use(({ stopped }) => stopped), (context) => {
+    const machine = Context.get(context, tag)
+    const run = Calls.runner(context)
     return {
       submit: (command, options) => run(machine.submit(command), options, Forms.request),
       read: (look, options) => {
         const checked = Arguments.callback("the first argument of read", look)
-        return run(Effect.flatMap(checked, () => machine.read(look)), options, Forms.request)
+        return run(
+          Effect.flatMap(Effect.fromResult(checked), () => machine.read(look)),
+          options,
+          Forms.request
+        )
       },
       status: () => run(machine.status)
     } satisfies Omit<OpenMachine<State, Command, Answer>, keyof Opening.Lifetime>
   })
+}

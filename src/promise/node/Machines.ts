@@ -1,6 +1,6 @@
-/** Opens a state machine of an application without Effect (machine/StateMachine.ts). */
+/** Opens a state machine of an application without Effect (machine/). */
 import { Layer, Struct } from "effect"
-import * as StateMachine from "../../machine/StateMachine.js"
+import * as MachineLayers from "../../machine/MachineLayers.js"
 import * as Opening from "../Opening.js"
 import type { MemoryOptions, Waiting } from "../OpenOptions.js"
 import type { MachineDefinition, MachineOptions, OpenMachine } from "../PromiseMachine.js"
@@ -18,7 +18,7 @@ export const openMachine = async <State, Command, Answer, Part>(
   const { log, wait, ...all } = checked
   const own = Struct.omit(all, ["maxMemoryBytes", "maxMemoryPolicy", "scriptTimeLimit"])
   const layer = Layer.provideMerge(
-    StateMachine.layer(machine, { ...own, peers }),
+    MachineLayers.layer(machine, { ...own, peers }),
     Opening.logTo(log)
   )
   const opened = await start(machine, layer, signal)
@@ -31,6 +31,6 @@ export const openMemoryMachine = async <State, Command, Answer, Part>(
   options: MemoryOptions = {}
 ): Promise<OpenMachine<State, Command, Answer>> => {
   const machine = machineOf(definition)
-  const layer = StateMachine.layerMemory(machine)
+  const layer = MachineLayers.layerMemory(machine)
   return start(machine, NodeLayers.memoryLayer(options, "openMemoryMachine", layer))
 }

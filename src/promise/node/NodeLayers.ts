@@ -1,5 +1,5 @@
 /** Makes the layer of a node from the options of an application without Effect. */
-import { Clock, Layer, Result } from "effect"
+import { Clock, Effect, Layer, Result } from "effect"
 import { Invalid } from "../../cache/CacheError.js"
 import * as MemoryNode from "../../cache/node/MemoryNode.js"
 import * as NodeOptions from "../../live/NodeOptions.js"
@@ -27,7 +27,10 @@ export const memoryLayer = <R>(
   layer: Layer.Layer<R>
 ): Layer.Layer<R, Calls.Failure> =>
   Result.match(check(OptionTable.memory, given, entrance), {
-    onFailure: (message) => Layer.fail(new Invalid({ message })),
+    onFailure: (message) => Layer.unwrap(Effect.fail(new Invalid({ message }))),
     onSuccess: ({ log, now = currentDate }) =>
-      Layer.provideMerge(layer, Layer.merge(logTo(log), Layer.succeed(Clock.Clock, MemoryNode.clockOf(now))))
+      Layer.provideMerge(
+        layer,
+        Layer.merge(logTo(log), Layer.succeed(Clock.Clock, MemoryNode.clockOf(now)))
+      )
   })

@@ -1,6 +1,10 @@
 /** Tests an application's own state machine on simulated clusters under faults. */
+import { Arbitrary, Effect, Result } from "effect"
 import type * as Api from "../../api/Machine.js"
-import type { StateMachine } from "../../machine/StateMachine.js"
+import type { SchemaOf } from "../../cache/Schemas.js"
+import * as StoredJson from "../../cache/StoredJson.js"
+import { rulesOf } from "../../effect/Rules.js"
+import type { StateMachine } from "../../effect/StateMachine.js"
 import * as Check from "../../sim/Check.js"
 import * as MachineApplication from "../MachineApplication.js"
 import * as TestOptions from "../TestOptions.js"
@@ -13,6 +17,17 @@ export interface CheckOptions<State, Command>
    * value of the schema. Use few keys and amounts, so that many commands change the same data.
    */
   readonly command?: ((draw: Api.Draw) => Command) | undefined
+}
+
+/** Generates any value of the schema that JSON can carry: `submit` refuses the others. */
+const commandsOf = <Command>(schema: SchemaOf<Command>, stored: StoredJson.Schema<Command>) => {
+  const encode = StoredJson.encoderOf(stored)
+  const arbitrary = Arbitrary.filter(
+    Arbitrary.schema(schema),
+    (command) => Result.isSuccess(encode(command))
+  )
+  return (draw: Api.Draw): Command =>
+    Effect.runSync(Arbitrary.sampleEffect(arbitrary, { count: 1, seed: draw(2 ** 31) }))[0]!
 }
 
 /**
@@ -40,10 +55,12 @@ export const checkMachine = <Name extends string, State, Command, Answer>(
   options: CheckOptions<State, Command>
 ): Check.Summary => {
   TestOptions.checkNames("checkMachine", options, TestOptions.OF_CHECK)
-  const { command, invariants, seeds, shrinkRuns } = options
-  return Check.check({
-    seeds,
-    application: MachineApplication.make(definition, { command, invariants }),
-    ...(shrinkRuns === undefined ? {} : { shrinkRuns })
-  })
+  const { invariants = {}, seeds, shrinkRuns } = options
+  const rules = rulesOf(definition)
+  const command = options.command ?? commandsOf(definition.command, rules.command)
+  const application = MachineApplication.make(rules, { command, invariants })
+  return Check.check(
+    { seeds, application, ...(shrinkRuns === undefined ? {} : { shrinkRuns }) },
+    (seed) => `To run this seed alone, pass seeds: [${seed}, ${seed}].`
+  )
 }

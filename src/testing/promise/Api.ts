@@ -125,15 +125,15 @@ export interface Cluster {
   readonly digest: () => string
 }
 
-/** What `raftcache/effect4/testing` and raftcache's own tests need. Not for applications. */
+/** What `raftcache/testing` and raftcache's own tests need. Not for applications. */
 export interface Internals {
   readonly "~raftcache/internals": {
     /** Returns a function that makes the rest of the running code part of the calling process. */
     readonly entrance: () => () => void
     /** Runs a program in this very process. Resolves when it or the process has ended. */
     readonly within: (process: Process, program: Program<unknown>) => Promise<unknown>
-    /** Opens the cache or state machine of the calling process's node, without waiting. */
-    readonly openNode: () => Promise<unknown>
+    /** The `Layer` of the cache or state machine of the calling process's node. It does not wait. */
+    readonly nodeLayer: () => unknown
     /**
      * Until the next call for this node, each of its syncs takes `syncMillis` longer, and each
      * message between it and another node `linkMillis`. Its disk first pauses for `pauseMillis`.

@@ -172,7 +172,7 @@ export const make = (run: Run): Cluster & Internals => {
           const ended = (): void => end({ value: undefined })
           return process?.handle === handle ? process.start(program, ended) : ended()
         }),
-      openNode: () => Seam.openNode(run, callerIn(run)),
+      nodeLayer: () => Seam.nodeLayer(run, callerIn(run)),
       delay: (node, { linkMillis = 0, pauseMillis = 0, syncMillis = 0 }) => {
         const { disk, number } = core.hosts[nodes.indexOf(node)]!
         return act(run, () => {

@@ -77,14 +77,14 @@ export class EmbeddedNodes {
     if (node === undefined) {
       const message = `${name} has no node to open. Open it in a program on ` +
         `${hosts.map(({ id }) => id).join(", ")}, as in cluster.launch("n1", ...), or use connect`
-      return Layer.fail(new Invalid({ message }))
+      return Layer.unwrap(Effect.fail(new Invalid({ message })))
     }
     if (settings.machine !== replicas.machine) {
       const message = `${name} opens ${nameOf(settings.machine)}, but the simulated nodes ` +
         `replicate ${nameOf(replicas.machine)}. Set the option machine of the test accordingly`
-      return Layer.fail(new Invalid({ message }))
+      return Layer.unwrap(Effect.fail(new Invalid({ message })))
     }
-    return Layer.effectContext(Effect.gen(this, function*() {
+    return Layer.effectContext(Effect.gen({ self: this }, function*() {
       this.isUsed = true
       const users = this.#users.get(process) ?? new Set()
       this.#users.set(process, users)

@@ -3,7 +3,8 @@
  * (redis/server/Serving.ts), so Redis clients run unchanged. One port leads to any running node,
  * and the next ones to each node.
  */
-import { Context, Effect, type Scope } from "effect"
+import type { Scope } from "effect"
+import { Context, Effect } from "effect"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { Store } from "../../kv/store/Store.js"
 import { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"
@@ -76,7 +77,11 @@ export class RedisPorts {
   }
 
   /** Runs the server of a node whose process has just started. */
-  serve(number: number, node: Node["Service"], store: Store): Effect.Effect<void, never, Scope.Scope> {
+  serve(
+    number: number,
+    node: Node["Service"],
+    store: Store
+  ): Effect.Effect<void, never, Scope.Scope> {
     const host = this.#core.hosts[number]!
     const port = { listener: new SimListener(), own: new Map(), others: new ClusterSubscriptions() }
     const endpoints = this.#endpointsOf(host, port)

@@ -2,12 +2,13 @@
 import type { Fault } from "../../api/Faults.js"
 import { ALL_FAULTS, FAULTS } from "../../api/Faults.js"
 import * as Quantities from "../../live/options/Quantities.js"
-import * as MachineCalls from "../../promise/node/MachineCalls.js"
-import type { MachineDefinition } from "../../promise/PromiseMachine.js"
+import type { Rules } from "../../machine/Definition.js"
 import * as MachineReplicas from "../MachineReplicas.js"
 import * as Replicas from "../Replicas.js"
 import * as TestOptions from "../TestOptions.js"
 import type { Options } from "./Api.js"
+
+export type Machine = Rules<unknown, unknown, unknown>
 
 export interface Settings {
   readonly nodes: number
@@ -18,7 +19,7 @@ export interface Settings {
   readonly only?: ReadonlyArray<string> | undefined
   readonly port: number
   readonly limitMillis: number
-  readonly machine: ReturnType<typeof MachineCalls.machineOf> | undefined
+  readonly machine: Machine | undefined
   readonly replicas: Replicas.Replicas
 }
 
@@ -53,7 +54,7 @@ const faultsOf = (given: Options["faults"] = false): ReadonlyArray<Fault> => {
   )
 }
 
-export const of = (options: Options): Settings => {
+export const of = (options: Options, machine: Machine | undefined): Settings => {
   TestOptions.checkNames("a simulation", options, NAMES)
   const { port = PORT, timeLimit = TestOptions.TIME_LIMIT_MILLIS } = options
   const { shrinkRuns = 0 } = options
@@ -64,8 +65,7 @@ export const of = (options: Options): Settings => {
   if (!Number.isInteger(port) || port < 1 || port + nodes > PORT_LIMIT) {
     throw new RangeError(`the port must be from 1 to ${PORT_LIMIT - nodes}, not ${port}`)
   }
-  const machine = options.machine &&
-    MachineCalls.machineOf(options.machine as MachineDefinition<unknown, unknown, unknown, unknown>)
+
   return {
     nodes,
     faults: faultsOf(options.faults),

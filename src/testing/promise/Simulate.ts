@@ -1,5 +1,7 @@
 /** Runs a test once for each seed, and explains its failure. */
+import * as MachineCalls from "../../promise/node/MachineCalls.js"
 import * as NodeCode from "../../promise/NodeCode.js"
+import type { MachineDefinition } from "../../promise/PromiseMachine.js"
 import * as FailureReport from "../FailureReport.js"
 import * as TestOptions from "../TestOptions.js"
 import type { Cluster, Options } from "./Api.js"
@@ -136,13 +138,25 @@ export const simulate = async <A>(
   options: Options,
   test: (cluster: Cluster) => A | PromiseLike<A>
 ): Promise<A> => {
+  const definition = options?.machine as
+    | MachineDefinition<unknown, unknown, unknown, unknown>
+    | undefined
+  return await simulateMachine(options, definition && MachineCalls.machineOf(definition), test)
+}
+
+/** Like `simulate`, with a state machine of any entrance in place of the option `machine`. */
+export const simulateMachine = async <A>(
+  options: Options,
+  machine: Settings.Machine | undefined,
+  test: (cluster: Cluster) => A | PromiseLike<A>
+): Promise<A> => {
   if (typeof test !== "function") {
     throw new TypeError(
       "the test is not a function. Call simulate({ seeds: 20 }, (cluster) => ...)"
     )
   }
   const file = FailureReport.currentFile()
-  const settings = Settings.of(options)
+  const settings = Settings.of(options, machine)
   const [from, to] = TestOptions.seedsOf(options)
   const warn = warner()
   // A run cannot wait for real I/O, and the first run must be like the later ones.

@@ -4,7 +4,6 @@
  * gets the originals. Whatever else a program waits for fails the test.
  */
 import * as Simulation from "../../../api/Simulation.js"
-import * as DeadFibers from "../../../sim/engine/DeadFibers.js"
 import * as Globals from "../../Globals.js"
 import * as OwnGlobals from "../entry/OwnGlobals.js"
 import * as Stacks from "../entry/Stacks.js"
@@ -25,8 +24,7 @@ const replaceWaits = (replace: Globals.Replace, define: Globals.Define): () => v
   for (const each of [Sockets, Http, Files, LocalWork, Signals]) each.replace(route)
   Clocks.replace(route, replace, define)
   Listeners.replace(route, define)
-  // Effect would keep the fibers of each client that is never closed, and with them its whole run.
-  for (const roots of DeadFibers.allRoots()) route(roots, "add", () => roots)
+
   Stacks.replace(replace)
   replace(globalThis, Simulation.KEY, () => () => {
     const process = Turns.current()

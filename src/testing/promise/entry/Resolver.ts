@@ -13,10 +13,7 @@ export const { createRequire: nodeRequire, isBuiltin } = realProcess.getBuiltinM
 const CONDITIONS = new Set(["node", "import", "module-sync", "node-addons"])
 
 /** The simulator must know this copy of raftcache, and the other one changes `Reflect` for good. */
-const ALWAYS_SHARED = /^(raftcache\/promise|reflect-metadata)(\/|$)/
-
-/** raftcache/effect4 imports raftcache/promise by this path. */
-const OWN_BUNDLE = /dist.bundle.promise\.cjs$/
+const ALWAYS_SHARED = /^raftcache$|^(raftcache\/(promise|cluster)|reflect-metadata)(\/|$)/
 
 const PACKAGE_NAME = /^(@[^/]+\/)?[^/]*/
 
@@ -97,7 +94,7 @@ export const make = (esbuild: Esbuild, shared: ReadonlyArray<string>) => {
     }
     const query = kind === "import" ? /(?!^)[?#][^/\\]*$/.exec(id)?.[0] ?? "" : ""
     const path = fileOf(esbuild, kind, id.slice(0, id.length - query.length), from)
-    if (OWN_BUNDLE.test(path)) return { id: path }
+
     const [folder, inPackage] = PACKAGE_FOLDER.exec(path) ?? []
     const owner = inPackage?.replace(sep, "/") ?? path
     const isListed = paths.some((each) => (path + sep).startsWith(each + sep))

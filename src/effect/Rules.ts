@@ -1,0 +1,11 @@
+/** Converts a state machine with schemas of Effect for its replicas. */
+import * as Schemas from "../cache/Schemas.js"
+import * as Definition from "../machine/Definition.js"
+
+export const rulesOf = <State, Command, Answer, Part>(
+  definition: Definition.Definition<string, State, Command, Answer, Part>
+): Definition.Rules<State, Command, Answer> =>
+  Definition.rulesOf(definition, {
+    command: Schemas.toStored(definition.command),
+    part: Schemas.toStored(definition.part)
+  })

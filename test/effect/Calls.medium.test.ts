@@ -1,0 +1,16 @@
+import { Clock, Effect, Layer } from "effect"
+import { it } from "vitest"
+import { RaftCache } from "../../src/index.js"
+import * as Calls from "../entrances/Calls.js"
+import { connects, serve } from "../entrances/Connected.js"
+import { withEntrance } from "./Entrance.js"
+
+const layerClient = Layer.unwrap(Clock.clockWith((clock) =>
+  Effect.map(
+    Effect.promise(() => serve(() => clock.currentTimeMillisUnsafe())),
+    (at) => Layer.orDie(RaftCache.layerClient({ at }))
+  )
+))
+
+it("the entrance for Effect 4 returns what all entrances return", () =>
+  withEntrance(Calls.check, connects() ? layerClient : RaftCache.layerMemory))

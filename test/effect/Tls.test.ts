@@ -1,0 +1,34 @@
+/** An embedded node with TLS. */
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import * as Four from "effect"
+import * as Path from "node:path"
+import { RaftCache } from "../../src/index.js"
+import * as RedisClient from "../../src/live/RedisClient.js"
+import * as Certificates from "../live/Certificates.js"
+import { temporaryFolder } from "../live/TemporaryFolder.js"
+import { freePorts } from "../process/Cluster.js"
+
+const HOST = "127.0.0.1"
+
+it.scopedLive.runIf(Certificates.hasOpenssl)(
+  "serves clients with TLS",
+  () =>
+    Effect.gen(function*() {
+      const folder = yield* temporaryFolder
+      const { caFile, issue } = Certificates.authority(folder)
+      const tls = { ...issue("node"), caFile }
+      const [port = 0, peerPort] = yield* Effect.promise(() => freePorts(2))
+      const node = RaftCache.layer({
+        id: "n1",
+        peers: `n1=${HOST}:${peerPort}`,
+        data: Path.join(folder, "n1"),
+        redis: { port, tls }
+      })
+      const ping = Four.Effect.promise(() =>
+        Effect.runPromise(RedisClient.ask({ host: HOST, port, tls }, ["PING"]))
+      )
+      const served = Four.Effect.provide(ping, node)
+      assert.strictEqual(yield* Effect.promise(() => Four.Effect.runPromise(served)), "PONG")
+    })
+)
