@@ -23,7 +23,6 @@ const LIBRARY_TESTS = "test/libraries/*.test.mjs"
 const ENVOY_TESTS = "test/libraries/Envoy.test.mjs"
 const CLIENT_TESTS = [
   "test/{adapters/effect,entrances}/*.test.ts",
-  "test/effect4/Calls.medium.test.ts",
   "test/promise/Lifetimes.slow.test.ts"
 ]
 const RESTORED_TESTS = [...CLIENT_TESTS, "test/adapters/{KeyvCost,Marks,Pages,Session}.test.ts"]
@@ -105,8 +104,6 @@ const withLibraries = (name: string, files: string, exclude: Array<string> = [])
 export default defineConfig({
   test: {
     maxWorkers: WORKERS,
-    // Vitest must not end idle workers: it may do so twice, which ends the whole run.
-    minWorkers: WORKERS,
     // A worker loads Effect and the sources once, not for each file. Tests restore what they change.
     isolate: false,
     // Nodes log much. Only a test that fails shows its logs.

@@ -111,51 +111,21 @@ const compact = { minifySyntax: true, minifyWhitespace: true }
 const withEffect = {
   ...compact,
   sourcemap: process.argv.includes("--maps"),
-  // Effect imports them to generate values of schemas and to serve WebSockets, which no bundled
-  // program does.
-  alias: { "fast-check": EMPTY, "ws": EMPTY }
+  // The HTTP server of Effect imports it to serve WebSockets, which no bundled program does.
+  alias: { "ws": EMPTY }
 }
 
 /**
- * Renames the keys under which Effect keeps its services and the current fiber in `globalThis`. An
+ * Renames the key under which Effect keeps the current fiber in `globalThis`. An
  * application may have another version of Effect, and the two would run each other's objects.
  */
 const ownGlobals = {
   name: "own-globals",
   setup: ({ onLoad }) =>
-    onLoad({ filter: /effect.dist.esm.(GlobalValue|internal.fiber)\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, "utf8")
-        .replace(/effect\/(GlobalValue|FiberCurrent)\b/g, "raftcache/$1")
+    onLoad({ filter: /effect.dist.Redactable\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replace("~effect/Fiber/currentFiber", "~raftcache/fiber")
     }))
 }
-
-/**
- * Makes the library fail with an explanation beside Effect 4. An import of a name that Effect 4
- * lacks would fail before any code runs, so the library takes its names from a module that checks.
- */
-const needsEffect3 = {
-  name: "needs-effect-3",
-  setup: ({ onLoad, onResolve }) => {
-    const namespace = "checked"
-    onResolve(
-      { filter: /^effect$/ },
-      ({ namespace: from, path }) => ({ path, namespace, external: from === namespace })
-    )
-    onLoad({ filter: /./, namespace }, async () => ({
-      contents: [
-        `import * as effect from "effect"`,
-        `if (effect.Either === undefined) throw new Error(${JSON.stringify(WRONG_EFFECT)})`,
-        ...Object.keys(await import("effect")).map((name) =>
-          `export const ${name} = effect.${name}`
-        )
-      ].join("\n")
-    }))
-  }
-}
-
-const WRONG_EFFECT =
-  "this entry point of raftcache needs Effect 3, but the package effect has version 4. Import " +
-  "raftcache/effect4 and raftcache/effect4/testing instead, or run: npm install effect@3"
 
 /**
  * Gets the modules of Node.js without `require`, which an application that is bundled as an ES
@@ -227,10 +197,10 @@ const bundle = async () => {
     ...compact,
     splitting: true,
     entryPoints: entryPointsOf((module) =>
-      !/^(promise|testing\/promise|effect4)\//.test(module) && !takesCache(module)
+      !/^(promise|testing\/promise)\//.test(module) && !takesCache(module)
     ),
-    external: ["@effect/*"],
-    plugins: [needsEffect3]
+    external: ["effect", "esbuild"],
+    plugins: [effectModules]
   })
   await bundleForPromises()
   await build({
@@ -246,42 +216,6 @@ const bundle = async () => {
     const file = join(aside, "bundle", name)
     if (name.endsWith(".cjs")) writeFileSync(file, withWholeStrings(readFileSync(file, "utf8")))
   }
-}
-
-/**
- * Builds raftcache/effect4 and its testing. Their sources import Effect 4 as `effect-4`, because
- * this project has Effect 3, and the entry points for promises as modules. Their users have
- * `effect` and the bundles.
- */
-const buildEffect4 = async () => {
-  if (!existsSync(join(root, "node_modules/effect-4"))) {
-    console.warn("raftcache/effect4 is not built, because effect-4 is missing: run npm ci")
-    return true
-  }
-  if (!compile("tsconfig.effect4.json")) return false
-  const bundles = ({ onResolve }) =>
-    onResolve({ filter: /\/promise\/index\.js$/ }, ({ path }) => ({
-      path: path.includes("testing") ? "./promise-testing.cjs" : "./promise.cjs",
-      external: true
-    }))
-  await build({
-    ...modules,
-    ...compact,
-    splitting: true,
-    entryPoints: {
-      "bundle/effect4": "effect4/index.js",
-      "bundle/effect4-testing": "effect4/testing/index.js"
-    },
-    alias: { "effect-4": "effect" },
-    external: ["effect"],
-    plugins: [{ name: "bundles", setup: bundles }]
-  })
-  for (const name of readdirSync(join(aside, "types/effect4"), { recursive: true })) {
-    if (!name.endsWith(".d.ts")) continue
-    const file = join(aside, "types/effect4", name)
-    writeFileSync(file, readFileSync(file, "utf8").replaceAll(`"effect-4`, `"effect`))
-  }
-  return true
 }
 
 const declarations = () => {
@@ -303,7 +237,7 @@ const swap = () => {
 
 const buildAll = async (fingerprint) => {
   try {
-    if (compile("tsconfig.build.json") && await buildEffect4()) {
+    if (compile("tsconfig.build.json")) {
       writePageBundle()
       await bundle()
       writeFileSync(join(aside, NOTICES), noticesOf(aside, inputs))

@@ -19,8 +19,8 @@ export const effectModules = {
       ({ path }) =>
         !path.startsWith(absWorkingDir) ? undefined : {
           contents: readFileSync(path, "utf8").replace(
-            /^import \{([^}]+)\} from "effect";/gm,
-            (_, items) => items.split(",").map(importOf).join("")
+            /^import \{([^}]*)\} from "effect";/gm,
+            (_, items) => items.split(",").filter((item) => item.trim()).map(importOf).join("")
           )
         }
     )

@@ -2,14 +2,10 @@
  * Runs before each test file. Seeds the property tests, and lets the event loop run between two
  * synchronous tests, which vitest does not do itself.
  */
-import { effect, flakyTest, it, layer, prop, scoped } from "@effect/vitest"
 import * as fc from "fast-check"
 import { afterEach } from "vitest"
 import { IS_LONG } from "./Long.js"
 import { turn } from "./Turn.js"
-
-// A file that uses `layer` replaces these functions for all later files of its worker.
-Object.assign(it, { effect, flakyTest, layer, prop, scoped })
 
 // `npm test` tries the same cases in every run. `npm run test:long` draws new ones.
 if (!IS_LONG) fc.configureGlobal({ seed: 1 })

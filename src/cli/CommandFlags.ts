@@ -241,7 +241,7 @@ export const importing = {
     ...Flag.refine(Flag.text("LIST"), RedisUrl.parseList),
     help: "if --at is Envoy: the address or URL of one node of each cluster behind it"
   },
-  ...Struct.omit(operate, "json")
+  ...Struct.omit(operate, ["json"])
 } satisfies Flags.Table
 
 /** Maximum for a seed: seeds have 32 bits. */

@@ -30,7 +30,10 @@ const leader = (cluster: DevCluster.DevCluster) =>
 const LEADER_POLL = Duration.millis(5)
 
 const awaitLeader = (cluster: DevCluster.DevCluster) =>
-  Effect.flatten(leader(cluster)).pipe(Effect.retry(Schedule.spaced(LEADER_POLL)), Effect.orDie)
+  Effect.flatMap(leader(cluster), (found) => Effect.fromOption(found)).pipe(
+    Effect.retry(Schedule.spaced(LEADER_POLL)),
+    Effect.orDie
+  )
 
 /** Prints every change of leader. */
 const announce = (cluster: DevCluster.DevCluster, first: string) =>
@@ -69,7 +72,7 @@ export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
     // A terminal that closes sends SIGHUP, which ends a process without a listener.
     process.on("SIGHUP", () => {})
-    const given = yield* Flags.given(argv, CommandFlags.dev)
+    const given = yield* Effect.fromResult(Flags.given(argv, CommandFlags.dev))
     const { data, http, logLevel, memory, nodes, port } = yield* Flags.read(CommandFlags.dev, given)
     if (memory) yield* Flags.refuseUnused(given, ["data"], "--memory uses no folder")
     else yield* warnOfOtherSize(data, nodes)

@@ -3,7 +3,7 @@
  * as a node in production, uses real TCP connections and, by default, the disk. Each can be killed,
  * restarted and disconnected from its peers.
  */
-import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
+import { Context, Effect, Exit, Layer, Scope } from "effect"
 import type { World } from "../cache/node/NodePorts.js"
 import * as RaftCache from "../cache/RaftCache.js"
 import * as Transport from "../live/Transport.js"
@@ -77,7 +77,9 @@ const portTaken = (port: number): RedisServer.RedisServerError =>
 
 const canListen = (port: number): Effect.Effect<boolean> =>
   Transport.listen({ host: HOST, port }, (socket) => socket.destroy(), () => {}).pipe(
-    Effect.flatMap(({ close }) => Effect.callback<void>((resume) => close(() => resume(Effect.void)))),
+    Effect.flatMap(({ close }) =>
+      Effect.callback<void>((resume) => close(() => resume(Effect.void)))
+    ),
     Effect.isSuccess
   )
 
@@ -158,10 +160,7 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
           member.isCutOff = true
           return Effect.ensuring(stop(member), Effect.sync(() => void (member.isCutOff = false)))
         }),
-      status: ({ running }) =>
-        Effect.transposeMapOption(Option.fromNullishOr(running), ({ cache }) => cache.status).pipe(
-          Effect.map(Option.getOrUndefined)
-        )
+      status: ({ running }) => running === undefined ? Effect.undefined : running.cache.status
     }
   })
 
@@ -180,7 +179,9 @@ const httpOf = (member: Member) =>
  */
 const inMemory = (disk: MemoryDisk.MemoryDisk) => (folder: WriteAheadLog.Options) =>
   Layer.provide(WriteAheadLog.layer(folder), MemoryDisk.layer(disk)).pipe(
-    Layer.project(Storage, Storage, (storage) => ({ ...storage, watchSync: undefined }))
+    Layer.flatMap((context) =>
+      Layer.succeed(Storage, { ...Context.get(context, Storage), watchSync: undefined })
+    )
   )
 
 export const redisUrl = ({ redisPort }: Member): string =>

@@ -4,7 +4,7 @@
  * leader, and `r` applies to the same node as the last `k`, `p` or `r`. The key `h` reconnects all
  * nodes.
  */
-import { Effect, Mailbox } from "effect"
+import { Effect, Queue } from "effect"
 import * as ReadLine from "node:readline"
 import type { DevCluster } from "./DevCluster.js"
 
@@ -18,9 +18,9 @@ const print = (line: string) => Effect.sync(() => void process.stdout.write(`  $
  * is a key like any other. It is handled as `q`, which quits.
  */
 const keys = Effect.gen(function*() {
-  const pressed = yield* Mailbox.make<string>()
+  const pressed = yield* Queue.unbounded<string>()
   const listener = (text: string | undefined, key: ReadLine.Key): void =>
-    void pressed.unsafeOffer(key.ctrl === true && key.name === "c" ? "q" : text ?? "")
+    void Queue.offerUnsafe(pressed, key.ctrl === true && key.name === "c" ? "q" : text ?? "")
   yield* Effect.acquireRelease(
     Effect.sync(() => {
       // The cluster outlives its terminal, on which reading and leaving the raw mode then fail.
@@ -47,7 +47,7 @@ export const run = (cluster: DevCluster) =>
     let chosen: string | undefined
     let last: string | undefined
     while (true) {
-      const key = yield* pressed.take
+      const key = yield* Queue.take(pressed)
       if (key === "q") return
       if (key >= "1" && key <= String(cluster.members.length)) {
         chosen = `n${key}`

@@ -22,7 +22,7 @@ export const failIfReplaced =
       Effect.tapCause(restore(node), (cause) => {
         const message = `${folder} was replaced while the node ran. Put the original folder back`
         return Cause.hasInterruptsOnly(cause)
-          ? Effect.whenEffect(new CommandError({ message }), isMarked(folder))
+          ? Effect.when(new CommandError({ message }), isMarked(folder))
           : Effect.void
       })
     )

@@ -68,11 +68,11 @@ export const serving = (node: Node["Service"], url: string): Effect.Effect<void>
 export const hangUps: Effect.Effect<ReloadRequests["Service"]> = Effect.map(
   Queue.dropping<void>(1),
   (signals) => {
-    process.on("SIGHUP", () => void signals.unsafeOffer())
+    process.on("SIGHUP", () => void Queue.offerUnsafe(signals, undefined))
     const log = Effect.logInfo(
       "received SIGHUP: reloading the users file and TLS certificates, if any"
     )
-    return { next: Effect.andThen(signals.take, log) }
+    return { next: Effect.andThen(Queue.take(signals), log) }
   }
 )
 

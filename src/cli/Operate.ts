@@ -164,7 +164,7 @@ export const names: ReadonlyArray<string> = Object.keys(requests)
 
 export const run = (name: string, argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const { positionals, given } = yield* Flags.parse(argv, CommandFlags.operate)
+    const { positionals, given } = yield* Effect.fromResult(Flags.parse(argv, CommandFlags.operate))
     const request = requests[name]!(positionals)
     if (typeof request === "string") return yield* new Flags.UsageError({ message: request })
     const { json, ...options } = yield* Flags.read(CommandFlags.operate, given)

@@ -161,10 +161,10 @@ export const ofCluster = (
     if (clusterSecretFile === undefined) return clusterSecret
     const flag = "--cluster-secret-file"
     const text = yield* read(flag, clusterSecretFile)
-    const lines = yield* Result.mapError(
+    const lines = yield* Effect.fromResult(Result.mapError(
       ClusterSecret.parse(text),
       (why) => usage(`${flag}: ${why}`)
-    )
+    ))
     yield* checkVariable("cluster-secret", clusterSecret, lines)
     return lines
   })

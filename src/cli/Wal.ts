@@ -32,7 +32,7 @@ export const run = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<void, Flags.UsageError | WalError> =>
   Effect.gen(function*() {
-    const { positionals, given } = yield* Flags.parse(argv, CommandFlags.wal)
+    const { positionals, given } = yield* Effect.fromResult(Flags.parse(argv, CommandFlags.wal))
     const action = ACTIONS.find((each) => each === positionals[0])
     if (positionals.length !== 1 || action === undefined) {
       const given = positionals.length === 0 ? "" : `, not "${positionals.join(" ")}"`

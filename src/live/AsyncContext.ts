@@ -4,8 +4,9 @@
  * in the context of whoever caused that turn, for example with the session of another user.
  *
  * So the node runs in nobody's context, and each wait for the node returns to that of its caller.
+ * Effect does the latter for fibers.
  */
-import { Effect, FiberRef, Layer, type Scheduler } from "effect"
+import { Effect, Fiber, Layer } from "effect"
 import { AsyncResource } from "node:async_hooks"
 
 export { AsyncLocalStorage } from "node:async_hooks"
@@ -36,29 +37,19 @@ export const current = (): <A>(work: () => A) => A => {
 /** Calls `start` in nobody's context, which its timers and sockets then inherit. */
 export const detached = <A>(start: () => A): A => nobody.runInAsyncScope(start)
 
-/** Makes the fibers of `self` continue in `context` after each wait. */
-const resumeIn = <A, E, R>(
-  context: AsyncResource,
-  self: Effect.Effect<A, E, R>
-): Effect.Effect<A, E, R> =>
-  Effect.locallyWith(self, FiberRef.currentScheduler, (outer): Scheduler.Scheduler => ({
-    shouldYield: (fiber) => outer.shouldYield(fiber),
-    scheduleTask: (task, priority, fiber) =>
-      outer.scheduleTask(() => context.runInAsyncScope(task), priority, fiber)
-  }))
-
 /**
- * Keeps the current context in `self`, in the fibers that it forks, and after it. Needed around
- * every wait that the node or another caller ends: Effect 3 wakes a fiber in the waker's context.
+ * Builds a layer in nobody's context, in a fiber that can be interrupted even if the builder
+ * cannot. The fibers of the layer stay in that context; the builder keeps its own.
  */
-export const keep = <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.suspend(() => resumeIn(capture(), self))
-
-/** Builds a layer in nobody's context. Its fibers stay there; the builder returns to its own. */
 export const detachLayer = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A, E, R> =>
-  Layer.locallyEffect(self, (build) =>
-    // A fiber changes its context only when it is woken.
-    keep(Effect.ensuring(
-      resumeIn(nobody, Effect.andThen(Effect.yieldNow, build)),
-      Effect.yieldNow
-    )))
+  Layer.fromBuild((memoMap, scope) =>
+    Effect.acquireUseRelease(
+      Effect.map(
+        Effect.context<R>(),
+        (context) =>
+          detached(() => Effect.runForkWith(context)(Layer.buildWithMemoMap(self, memoMap, scope)))
+      ),
+      (builder) => Effect.interruptible(Fiber.join(builder)),
+      Fiber.interrupt
+    )
+  )

@@ -6,7 +6,7 @@
  * it. And a timer that fires late shows that the process was frozen, so the reply may be waiting in
  * the socket. In both cases the call gets that time back, once, and at most as much as its timeout.
  */
-import { Clock, Context, Duration, Effect, type Fiber, Runtime } from "effect"
+import { Clock, Context, Duration, Effect, type Fiber } from "effect"
 import * as Simulation from "../api/Simulation.js"
 import { monotonicMillis } from "../service/MonotonicTime.js"
 import * as SystemTime from "./SystemTime.js"
@@ -63,7 +63,7 @@ const onGlobalTimers: Timer = (millis, work) => {
   return () => cancel === undefined ? clear(timer) : cancel()
 }
 
-const { sleep: defaultSleep } = Clock.make()
+const { sleep: defaultSleep } = Context.get(Context.empty(), Clock.Clock)
 
 /** `onClock` must wait on `clock`. It is not used if the clock has the global timers. */
 export const of = (clock: Clock.Clock, onClock: Timer): Timer =>
@@ -71,14 +71,16 @@ export const of = (clock: Clock.Clock, onClock: Timer): Timer =>
     ? onGlobalTimers
     : onOwnClock(clock, onClock)
 
-/** The timer for the clock of a fiber. */
-export const ofFiber = (caller: Fiber.Fiber<unknown, unknown>): Timer => {
-  const clock = Context.get(caller.currentDefaultServices, Clock.Clock)
+/** The timer for the clock in `context`. */
+export const ofContext = (context: Context.Context<never>): Timer => {
+  const clock = Context.get(context, Clock.Clock)
   return of(clock, (millis, work) => {
-    const runtime = Runtime.make({ ...Runtime.defaultRuntime, fiberRefs: caller.getFiberRefs() })
     // The clock of a test does not wait for 0 ms at all.
     const waited = Effect.andThen(clock.sleep(Duration.millis(millis)), Effect.yieldNow)
-    const fiber = Effect.runForkWith(runtime)(Effect.map(waited, work))
+    const fiber = Effect.runForkWith(context)(Effect.map(waited, work))
     return () => fiber.interruptUnsafe()
   })
 }
+
+/** The timer for the clock of a running fiber. The context of one that has ended is empty. */
+export const ofFiber = ({ context }: Fiber.Fiber<unknown, unknown>): Timer => ofContext(context)

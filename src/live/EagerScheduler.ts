@@ -1,8 +1,11 @@
 /**
  * In place of ImmediateScheduler.ts, for a node under a `TestClock`. That clock lets a few turns of
  * the event loop pass, and then moves. So the node works in microtasks, and answers before that.
+ *
+ * It also takes the place of Effect's own scheduler, whose `setImmediate` fake timers replace.
  */
-import { Scheduler } from "effect"
+import type { Scheduler } from "effect"
+import * as Tasks from "../service/Tasks.js"
 import * as AsyncContext from "./AsyncContext.js"
 import * as ImmediateScheduler from "./ImmediateScheduler.js"
 import * as SystemTime from "./SystemTime.js"
@@ -18,4 +21,4 @@ export const nextTurn = (work: () => void): void => {
   else AsyncContext.detached(() => SystemTime.soon(work))
 }
 
-export const scheduler: Scheduler.Scheduler = Scheduler.make(nextTurn)
+export const scheduler: Scheduler.Scheduler = Tasks.scheduler(nextTurn)

@@ -1,7 +1,7 @@
 /** The event loop of this process, as a service. */
 import * as Background from "../service/Background.js"
 import type { EventLoop } from "../service/EventLoop.js"
-import { scheduler } from "./ImmediateScheduler.js"
+import { scheduleTask } from "./ImmediateScheduler.js"
 import { after, afterIo, monotonicMillis, nowMillis, soon } from "./SystemTime.js"
 
 export const service: EventLoop["Service"] = {
@@ -9,6 +9,6 @@ export const service: EventLoop["Service"] = {
   monotonicMillis,
   soon,
   afterIo,
-  background: (work) => scheduler.scheduleTask(work, Background.PRIORITY),
+  background: (work) => scheduleTask(work, Background.PRIORITY),
   after
 }

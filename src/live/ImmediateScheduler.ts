@@ -7,8 +7,9 @@
  * Background fibers (service/Background.ts) run when no other fiber has work to do. On a node that
  * is never idle they get a share of the time, so that snapshots still complete.
  */
-import { Scheduler } from "effect"
+import type { Scheduler } from "effect"
 import * as Background from "../service/Background.js"
+import * as Tasks from "../service/Tasks.js"
 import * as AsyncContext from "./AsyncContext.js"
 import * as SystemTime from "./SystemTime.js"
 
@@ -37,26 +38,34 @@ const FOREGROUND_SHARE = 1
  */
 const OWED_LIMIT_MILLIS = FOREGROUND_SHARE * TURN_LIMIT_MILLIS
 
-/** When fibers must next give way to sockets and timers, by `SystemTime.monotonicMillis`. */
-let turnEndsAt = 0
-
 /** A caller may schedule the node's work, but that work must not inherit the caller's context. */
 export const nextTurn = (work: () => void): void =>
   void AsyncContext.detached(() => SystemTime.afterIo(work))
 
-const runner = new Scheduler.SchedulerRunner((depth, drain) => {
-  if (depth % DRAINS_LIMIT !== 0 && SystemTime.monotonicMillis() < turnEndsAt) {
-    return drain(depth + 1)
-  }
-  nextTurn(() => {
-    const beganAt = SystemTime.monotonicMillis()
-    turnEndsAt = beganAt + TURN_LIMIT_MILLIS
-    drain(depth + 1)
-    owedMillis = Math.max(-OWED_LIMIT_MILLIS, owedMillis - (SystemTime.monotonicMillis() - beganAt))
-  })
-})
+let foreground: Array<Tasks.Task> = []
+/** Whether foreground tasks are waiting or running. */
+let isBusy = false
 
-const background: Array<Scheduler.Task> = []
+const drain = (): void => {
+  const beganAt = SystemTime.monotonicMillis()
+  const endsAt = beganAt + TURN_LIMIT_MILLIS
+  let drains = 0
+  try {
+    do {
+      const tasks = foreground
+      foreground = []
+      for (const task of tasks) task()
+    } while (
+      foreground.length > 0 && ++drains < DRAINS_LIMIT && SystemTime.monotonicMillis() < endsAt
+    )
+  } finally {
+    isBusy = foreground.length > 0
+    if (isBusy) nextTurn(drain)
+  }
+  owedMillis = Math.max(-OWED_LIMIT_MILLIS, owedMillis - (SystemTime.monotonicMillis() - beganAt))
+}
+
+const background: Array<Tasks.Task> = []
 /**
  * The time that is owed to foreground fibers. It rises while background fibers run, and falls while
  * foreground fibers run. On a busy node, background fibers run only if it is 0 or less.
@@ -73,7 +82,7 @@ const arm = (): void => {
   isArmed = true
   nextTurn(() => {
     isArmed = false
-    if (!runner.running) runNext()
+    if (!isBusy) runNext()
     else while (owedMillis <= 0 && background.length > 0) runNext()
     arm()
   })
@@ -86,8 +95,15 @@ const runNext = (): void => {
   owedMillis = Math.min(OWED_LIMIT_MILLIS, owedMillis + FOREGROUND_SHARE * tookMillis)
 }
 
-export const scheduler: Scheduler.Scheduler = Scheduler.make((task, priority) => {
-  if (priority < Background.PRIORITY) return runner.scheduleTask(task, priority)
-  background.push(task)
-  arm()
-})
+export const scheduleTask = (task: Tasks.Task, priority: number): void => {
+  if (priority >= Background.PRIORITY) {
+    background.push(task)
+    return arm()
+  }
+  foreground.push(task)
+  if (isBusy) return
+  isBusy = true
+  nextTurn(drain)
+}
+
+export const scheduler: Scheduler.Scheduler = Tasks.scheduler(scheduleTask)

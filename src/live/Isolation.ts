@@ -5,17 +5,17 @@
  *
  * The simulator does not use this module: it replaces the same services on purpose.
  */
-import { Clock, Context, DefaultServices, Effect, FiberRef, FiberRefs, HashSet, Layer, Logger, Random, Scheduler } from "effect"
-import { randomUUID } from "node:crypto"
+import { Clock, Context, Layer, Logger, Random, Scheduler } from "effect"
+import { randomInt } from "node:crypto"
+import * as SeededRandom from "../service/SeededRandom.js"
 import * as AsyncContext from "./AsyncContext.js"
+import * as EagerScheduler from "./EagerScheduler.js"
 import * as SystemTime from "./SystemTime.js"
 
-const { currentServices } = DefaultServices
+const defaultClock = Context.get(Context.empty(), Clock.Clock)
 
-const defaultClock = Context.get(
-  FiberRefs.getOrDefault(FiberRefs.empty(), currentServices),
-  Clock.Clock
-)
+/** Effect's own takes `Math.random`, which tests replace. */
+const random = SeededRandom.fromWords(() => randomInt(2 ** 32))
 
 /** A logger that throws would end the fiber that logs, such as the one that connects to a peer. */
 const guarded = (logger: Logger.Logger<unknown, unknown>): Logger.Logger<unknown, unknown> =>
@@ -29,16 +29,13 @@ const guarded = (logger: Logger.Logger<unknown, unknown>): Logger.Logger<unknown
 
 /** Like `layer`, for a node of tests, which uses the application's `Clock` where it needs to. */
 export const exceptClock = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A, E, R> =>
-  self.pipe(
-    Layer.locallyWith(
-      currentServices,
-      (services) => Context.add(services, Random.Random, Random.make(randomUUID()))
-    ),
-    Layer.locallyWith(FiberRef.currentLoggers, HashSet.map(guarded)),
-    // Fibers inherit this from the builder. A node whose fibers cannot be interrupted never closes.
-    Layer.locallyEffect(Effect.interruptible),
-    AsyncContext.detachLayer,
-    Layer.locally(FiberRef.currentScheduler, Scheduler.defaultScheduler)
+  AsyncContext.detachLayer(self).pipe(
+    Layer.updateService(Logger.CurrentLoggers, (loggers) => new Set([...loggers].map(guarded))),
+    Layer.provide(Layer.succeedContext(
+      Context.make(Random.Random, random).pipe(
+        Context.add(Scheduler.Scheduler, EagerScheduler.scheduler)
+      )
+    ))
   )
 
 /**
@@ -58,9 +55,4 @@ export const layer = <A, E, R>(
   self: Layer.Layer<A, E, R>,
   holding?: SystemTime.Holding
 ): Layer.Layer<A, E, R> =>
-  Layer.locallyWith(
-    exceptClock(self),
-    currentServices,
-    (services) =>
-      Context.add(services, Clock.Clock, clockFor(Context.get(services, Clock.Clock), holding))
-  )
+  Layer.updateService(exceptClock(self), Clock.Clock, (given) => clockFor(given, holding))

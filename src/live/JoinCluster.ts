@@ -105,7 +105,7 @@ const askEach = (
     for (const address of [at, ...others]) {
       const reply = yield* Effect.result(RedisClient.ask(address, argv))
       if (Result.isSuccess(reply) || !isUnanswered(reply.failure) && !isTemporary(reply.failure)) {
-        return yield* reply
+        return yield* Effect.fromResult(reply)
       }
       errors.push(reply.failure)
     }

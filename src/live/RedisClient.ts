@@ -1,5 +1,5 @@
 /** The program's own Redis client: for `--join`, `connect`, and the commands of an operator. */
-import { Data, Deferred, Effect, FiberId, type Scope, Struct } from "effect"
+import { Data, Deferred, Effect, type Scope, Struct } from "effect"
 import * as Members from "../service/Members.js"
 import * as ErrorReason from "../wire/ErrorReason.js"
 import * as RespValue from "../wire/RespValue.js"
@@ -153,10 +153,7 @@ const tlsOf = ({ host }: Address, given: TlsFiles.Given) =>
       ...(HostName.isName(host) ? { servername: host } : {}),
       ...Struct.pick(
         given,
-        "ALPNProtocols",
-        "minDHSize",
-        "secureContext",
-        "servername"
+        ["ALPNProtocols", "minDHSize", "secureContext", "servername"]
       ) as Transport.ConnectTls,
       ...(given.checkServerIdentity && { checkServerIdentity: guarded(given.checkServerIdentity) })
     })
@@ -228,7 +225,7 @@ const sender = (
   socket: Transport.Socket,
   { hasServed = false, onBytes, stringLimitBytes, takePush }: Options
 ): Omit<Connection, "ask"> => {
-  const failed = Deferred.makeUnsafe<never, RedisClientError>(FiberId.none)
+  const failed = Deferred.makeUnsafe<never, RedisClientError>()
   const replies: Array<RespValue.Value> = []
   let failure: RedisClientError | undefined
   let hasReplied = false
@@ -275,9 +272,9 @@ const sender = (
       const bytes = Buffer.from(commands.map(encode).join(""), "latin1")
       if (failure === undefined) socket.write(bytes)
       notify()
-    }).pipe(Effect.timeoutFail({
+    }).pipe(Effect.timeoutOrElse({
       duration: limitMillis,
-      onTimeout: () => {
+      orElse: () => {
         const why = `waited ${limitMillis / 1000} s`
         const advice = hasServed ? undefined : address.tls && CHECK_TLS
         return fail(hasReplied ? lost(why) : noAnswer(address, why, advice))

@@ -3,7 +3,8 @@
  * takes all inputs that have arrived. Each turn is a task of Effect's scheduler, which also runs
  * the fibers. A task is used because it is faster than waking a fiber.
  */
-import { Effect, FiberRef, type Scheduler } from "effect"
+import { Effect, type Scheduler } from "effect"
+import * as Tasks from "../service/Tasks.js"
 import type { Input } from "./Input.js"
 
 /** Scheduler priority of the task that processes inputs: Effect's default, as for fibers. */
@@ -13,13 +14,13 @@ const PRIORITY = 0
 export type Turn<E> = (inputs: ReadonlyArray<Input>) => Effect.Effect<never, E> | undefined
 
 export class Inbox {
-  readonly #scheduler: Scheduler.Scheduler
+  readonly #dispatcher: Scheduler.SchedulerDispatcher
   #inputs: Array<Input> = []
   #take: (() => void) | undefined
   #isScheduled = false
 
-  constructor(scheduler: Scheduler.Scheduler) {
-    this.#scheduler = scheduler
+  constructor(dispatcher: Scheduler.SchedulerDispatcher) {
+    this.#dispatcher = dispatcher
   }
 
   offer(input: Input): void {
@@ -61,7 +62,7 @@ export class Inbox {
   #schedule(): void {
     if (this.#isScheduled || this.#take === undefined || this.#inputs.length === 0) return
     this.#isScheduled = true
-    this.#scheduler.scheduleTask(() => {
+    this.#dispatcher.scheduleTask(() => {
       this.#isScheduled = false
       this.#take?.()
     }, PRIORITY)
@@ -69,6 +70,6 @@ export class Inbox {
 }
 
 export const make: Effect.Effect<Inbox> = Effect.map(
-  FiberRef.get(FiberRef.currentScheduler),
-  (scheduler) => new Inbox(scheduler)
+  Tasks.dispatcher,
+  (dispatcher) => new Inbox(dispatcher)
 )

@@ -2,7 +2,7 @@
  * Reads unloaded entries back from the disk (raft/LogTail.ts), in a fiber of its own. If an entry
  * cannot be read and is not applied yet, the node stops.
  */
-import { Effect, Mailbox } from "effect"
+import { Effect, Queue } from "effect"
 import type { ReadEntries } from "../raft/Action.js"
 import type { Entry } from "../raft/Entry.js"
 import type { Index } from "../raft/EntryId.js"
@@ -40,9 +40,9 @@ export const make = (
   { readEntries }: Pick<Storage["Service"], "readEntries">,
   offer: (input: Input) => void
 ): Effect.Effect<LogReader> =>
-  Effect.map(Mailbox.make<Job>(), (jobs) => ({
+  Effect.map(Queue.unbounded<Job>(), (jobs) => ({
     read: ({ from, reader, wantedBytes }) =>
-      void jobs.unsafeOffer({
+      void Queue.offerUnsafe(jobs, {
         from,
         wantedBytes,
         done: (entries) =>
@@ -52,11 +52,11 @@ export const make = (
               : { _tag: "EntriesRead", reader, entries }
           )
       }),
-    cursor: () => makeCursor((job) => jobs.unsafeOffer(job), () => offer({ _tag: "Wake" })),
+    cursor: () => makeCursor((job) => Queue.offerUnsafe(jobs, job), () => offer({ _tag: "Wake" })),
     run: (isNeeded) =>
       Effect.forever(
         Effect.flatMap(
-          Effect.orDie(jobs.take),
+          Queue.take(jobs),
           ({ done, from, wantedBytes }) =>
             readEntries(from, wantedBytes).pipe(
               Effect.catch((error) => isNeeded(from) ? fatal(error, from) : warn(error)),

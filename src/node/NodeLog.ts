@@ -7,7 +7,7 @@ import type { State } from "../raft/State.js"
 import type { NodeObservation } from "./Input.js"
 import * as JoinCommand from "./JoinCommand.js"
 
-type Line = readonly [LogLevel.LogLevel, string]
+type Line = readonly [LogLevel.Severity, string]
 
 const info = (text: string): Line => ["Info", text]
 const debug = (text: string): Line => ["Debug", text]
@@ -29,7 +29,7 @@ export class NodeLog {
     return Effect.forEach(
       this.#lines(event),
       ([level, text]) =>
-        Effect.annotateLogs(Effect.logWithLevel(level, text), { node: id, role, term }),
+        Effect.annotateLogs(Effect.logWithLevel(level)(text), { node: id, role, term }),
       { discard: true }
     )
   }

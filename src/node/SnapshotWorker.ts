@@ -4,7 +4,7 @@
  * cannot be written, because the log still has the data: the failure is logged, and the Raft core
  * tries again later. The node does stop if it cannot restore its state from a snapshot.
  */
-import { Clock, Effect, Latch, Mailbox } from "effect"
+import { Clock, Effect, Latch, Queue } from "effect"
 import type { RestoreSnapshot, SendChunk, StoreChunk, TakeSnapshot } from "../raft/Action.js"
 import type {
   Applied,
@@ -63,8 +63,8 @@ export const make = (
   offer: (result: WorkerResult) => void
 ): Effect.Effect<SnapshotWorker> =>
   Effect.gen(function*() {
-    const takeJobs = yield* Mailbox.make<TakeJob>()
-    const jobs = yield* Mailbox.make<Job>()
+    const takeJobs = yield* Queue.unbounded<TakeJob>()
+    const jobs = yield* Queue.unbounded<Job>()
     const notTaking = yield* Latch.make(true)
     const taken = (result: WorkerResult): void => {
       pace.advance(Infinity)
@@ -79,22 +79,25 @@ export const make = (
     )
     const store = makeStore(storage, recordTime, offer)
     const forever = <A>(
-      mailbox: Mailbox.ReadonlyMailbox<A>,
+      queue: Queue.Dequeue<A>,
       run: (item: A) => Effect.Effect<void, StorageError>
     ): Effect.Effect<never, StorageError> =>
       Effect.forever(
-        Effect.flatMap(mailbox.takeAll, ([items]) => Effect.forEach(items, run, { discard: true }))
+        Effect.flatMap(
+          Queue.takeAll(queue),
+          (items) => Effect.forEach(items, run, { discard: true })
+        )
       )
     return {
       take: (action) => {
         pace.begin()
         notTaking.closeUnsafe()
         const parts = applier.snapshot(action.id.index, (bytes) => pace.advance(bytes))
-        takeJobs.unsafeOffer({ ...action, parts })
+        Queue.offerUnsafe(takeJobs, { ...action, parts })
       },
       offer: (job) => {
         if (job._tag === "SendChunk") chunks.add(job)
-        jobs.unsafeOffer(job)
+        Queue.offerUnsafe(jobs, job)
       },
       release: (state) => chunks.release(state),
       latestAtMillis: () => latestAtMillis,

@@ -60,8 +60,8 @@ export interface Ticker {
 
 /** Returns a function that tells the microseconds since this call. */
 export const stopwatch = (clock: Clock.Clock): () => number => {
-  const startNanos = clock.currentTimeNanosUnsafe()
-  return () => Number(clock.currentTimeNanosUnsafe() - startNanos) / 1_000
+  const startNanos = clock.monotonicTimeNanosUnsafe()
+  return () => Number(clock.monotonicTimeNanosUnsafe() - startNanos) / 1_000
 }
 
 /**

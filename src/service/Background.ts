@@ -4,7 +4,8 @@
  * the fiber when no other fiber has work to do, but also gives it a share of the time on a busy
  * node. Schedulers that ignore priorities treat a background fiber like any other.
  */
-import { Effect, FiberRef } from "effect"
+import { Effect } from "effect"
+import * as Tasks from "./Tasks.js"
 
 /**
  * Priority of background work. Effect's default priority is 0, and tasks with a greater number run
@@ -16,6 +17,6 @@ export const yieldNow: Effect.Effect<void> = Effect.yieldNowWith(PRIORITY)
 
 /** A function that runs its work as a background task. */
 export const later: Effect.Effect<(work: () => void) => void> = Effect.map(
-  FiberRef.get(FiberRef.currentScheduler),
-  (scheduler) => (work) => scheduler.scheduleTask(work, PRIORITY)
+  Tasks.dispatcher,
+  (dispatcher) => (work) => dispatcher.scheduleTask(work, PRIORITY)
 )

@@ -1,25 +1,25 @@
 /** The time for deadlines and leases, which setting the wall clock must not affect. */
-import { Clock, Effect, Schedule, ScheduleDecision, ScheduleInterval } from "effect"
+import { Cause, Clock, Duration, Effect, Schedule } from "effect"
 
 export const monotonicMillis = (clock: Clock.Clock): number =>
-  Number(clock.currentTimeNanosUnsafe() / 1_000_000n)
+  Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)
 
 /** Takes the place of `Clock.currentTimeMillis` where a duration is measured. */
 export const monotonicNow: Effect.Effect<number> = Effect.map(Clock.Clock, monotonicMillis)
 
 /** Like `Schedule.spaced` with `Schedule.upTo`, which measures its limit by the date. */
 export const spacedUpTo = (pauseMillis: number, limitMillis: number): Schedule.Schedule<void> =>
-  Schedule.makeWithState<number | undefined, unknown, void>(
-    undefined,
-    (dateMillis, _, firstMillis) =>
-      Effect.map(monotonicNow, (nowMillis) => {
-        const startMillis = firstMillis ?? nowMillis
-        const decision = nowMillis - startMillis < limitMillis
-          ? ScheduleDecision.continueWith(ScheduleInterval.after(dateMillis + pauseMillis))
-          : ScheduleDecision.done
-        return [startMillis, undefined, decision]
-      })
-  )
+  Schedule.fromStep(Effect.sync(() => {
+    let firstMillis: number | undefined
+    return () =>
+      Effect.flatMap(
+        monotonicNow,
+        (nowMillis) =>
+          nowMillis - (firstMillis ??= nowMillis) < limitMillis
+            ? Effect.succeed<[void, Duration.Duration]>([undefined, Duration.millis(pauseMillis)])
+            : Cause.done()
+      )
+  }))
 
 /** For the hot path: computes with `bigint` only when the date has changed, once a millisecond. */
 export const cachedMonotonic = (clock: Clock.Clock): () => number => {

@@ -10,6 +10,7 @@ import { Disk } from "../../src/service/Disk.js"
 import { range } from "../../src/sim/faults/SwarmFamily.js"
 import { HEADER_BYTES } from "../../src/wire/Frame.js"
 import * as Handshake from "../../src/wire/Handshake.js"
+import { realClock } from "../Clocks.js"
 import * as RawPeer from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 import { linked } from "./Link.js"
@@ -48,7 +49,9 @@ describe.each([["small", 100], ["large", 300_000]])("for a %s batch,", (_, lengt
       const syncs = countCalls("fsync", "fsyncSync", "fdatasync", "fdatasyncSync")
       const closes = countCalls("close", "closeSync")
       for (const _ of range(TIMES)) {
-        yield* Effect.callback((resume) => disk.appendAndSync("log", bytes, () => resume(Effect.void)))
+        yield* Effect.callback((resume) =>
+          disk.appendAndSync("log", bytes, () => resume(Effect.void))
+        )
       }
       yield* disk.remove("log")
       expect([opens(), writes(), syncs(), closes()]).toEqual([1, TIMES, TIMES, 1])
@@ -72,9 +75,9 @@ describe.each([["small", 100], ["large", 300_000]])("for a %s batch,", (_, lengt
 /** A clock that advances only by the sleeps that are not interrupted. They take no real time. */
 const skippingClock = (): Clock.Clock => {
   let now = 0
-  return Object.assign(Clock.make(), {
+  return realClock({
     currentTimeMillisUnsafe: () => now,
-    currentTimeNanosUnsafe: () => BigInt(Math.round(1e6 * now)),
+    monotonicTimeNanosUnsafe: () => BigInt(Math.round(1e6 * now)),
     sleep: (duration: Duration.Duration) =>
       Effect.callback<void>((resume) => void setImmediate(resume, Effect.void)).pipe(
         Effect.map(() => void (now += Duration.toMillis(duration)))

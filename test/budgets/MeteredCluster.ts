@@ -14,6 +14,7 @@ import * as Timeouts from "../../src/node/Timeouts.js"
 import { nodeLimits } from "../../src/raft/Limits.js"
 import * as Raft from "../../src/raft/Raft.js"
 import { Disk } from "../../src/service/Disk.js"
+import * as SeededRandom from "../../src/service/SeededRandom.js"
 import * as DiskLayer from "../../src/sim/disk/DiskLayer.js"
 import { SimDisk } from "../../src/sim/disk/SimDisk.js"
 import * as Chooser from "../../src/sim/engine/Chooser.js"
@@ -117,7 +118,7 @@ export class MeteredCluster {
     const program = Layer.buildWithScope(layer, Effect.runSync(Scope.make())).pipe(
       Effect.map((services) => this.#nodes[number] = Context.get(services, Node)),
       Effect.provideService(Clock.Clock, this.#clock(number)),
-      Effect.provideService(Random.Random, Random.make(number)),
+      Effect.provideService(Random.Random, SeededRandom.make(`${number}`)),
       Effect.provideService(References.MinimumLogLevel, "None")
     )
     const scheduler = new SimScheduler(nodeId(number), this.#world.tasks)

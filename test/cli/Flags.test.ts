@@ -13,7 +13,10 @@ const flags = {
 const read = (argv: ReadonlyArray<string>) => Effect.result(Flags.ofCommand(argv, flags))
 
 const refusal = (argv: ReadonlyArray<string>) =>
-  Effect.map(read(argv), Result.match({ onFailure: ({ message }) => message, onSuccess: () => "read" }))
+  Effect.map(
+    read(argv),
+    Result.match({ onFailure: ({ message }) => message, onSuccess: () => "read" })
+  )
 
 describe("flags", () => {
   afterEach(() => {

@@ -65,13 +65,13 @@ describe("the thread of the log", () => {
 
   it.effect("is replaced by the thread pool, with a warning, if it cannot be started", () =>
     Effect.gen(function*() {
-      vi.spyOn(Threads, "Worker").mockImplementation(() => {
+      vi.spyOn(Threads, "Worker").mockImplementation(function() {
         throw new Error("Worker initialization failure")
       })
       syncBuiltinESMExports()
       const logged: Array<unknown> = []
       const logger = Logger.make(({ message }) => logged.push(message))
-      const calls = yield* Effect.provide(DiskThread.make, Logger.add(logger))
+      const calls = yield* Effect.provide(DiskThread.make, Logger.layer([logger]))
       assert.strictEqual(calls, DiskThread.pool)
       assert.match(logged.join(), /initialization failure.*thread pool.*UV_THREADPOOL_SIZE/)
     }))

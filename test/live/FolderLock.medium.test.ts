@@ -26,7 +26,7 @@ const assertHeld = (folder: string) =>
   Effect.map(Effect.flip(Effect.scoped(FolderLock.acquire(folder))), (error) => {
     assert.strictEqual(error.reason, "Locked")
     assert.strictEqual(error.file, folder)
-  }).pipe(Effect.orDieWith(() => "it was not held"))
+  }).pipe(Effect.catch(() => Effect.die("it was not held")))
 
 const assertFree = (folder: string) => Effect.orDie(Effect.scoped(FolderLock.acquire(folder)))
 

@@ -31,7 +31,9 @@ const turnsDuring = async (
   }
   setImmediate(count)
   const worker = Effect.repeat(Effect.andThen(work(millis), pause), { times: times - 1 })
-  await Effect.runPromise(Effect.provideService(worker, Scheduler.Scheduler, ImmediateScheduler.scheduler))
+  await Effect.runPromise(
+    Effect.provideService(worker, Scheduler.Scheduler, ImmediateScheduler.scheduler)
+  )
   isOver = true
   return turns
 }

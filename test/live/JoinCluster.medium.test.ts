@@ -19,7 +19,9 @@ const member = (...replies: ReadonlyArray<string>) =>
     const server = Net.createServer((socket) =>
       socket.once("data", () => socket.end(replies[requests++] ?? replies.at(-1)!))
     )
-    yield* Effect.callback((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void)))
+    yield* Effect.callback((resume) =>
+      void server.listen(0, "127.0.0.1", () => resume(Effect.void))
+    )
     yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
     const { port } = server.address() as Net.AddressInfo
     return { host: "127.0.0.1", port, requests: () => requests }
@@ -30,8 +32,10 @@ type Member = Effect.Success<ReturnType<typeof member>>
 /** Joins, and skips each delay between two rounds of requests. */
 const enter = (at: Member, ...others: ReadonlyArray<Member>) =>
   Effect.gen(function*() {
-    const joining = yield* Effect.forkChild(JoinCluster.enter(self, { at, others, replaces: undefined }))
-    while (joining.pollUnsafe() === null) {
+    const joining = yield* Effect.forkChild(
+      JoinCluster.enter(self, { at, others, replaces: undefined })
+    )
+    while (joining.pollUnsafe() === undefined) {
       yield* Effect.promise(() => new Promise(setImmediate))
       const next = (yield* Clock.currentTimeMillis) + JoinCluster.RETRY_MILLIS
       if ((yield* TestClock.sleeps()).pipe((all) => [...all].includes(next))) {

@@ -1,11 +1,12 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Clock, Effect, References } from "effect"
+import { Effect, References } from "effect"
 import type { Parts } from "../../src/node/ApplySteps.js"
 import { ApplySteps, WORK_BYTES_PER_MICRO } from "../../src/node/ApplySteps.js"
 import type { Event } from "../../src/raft/Event.js"
 import type { State } from "../../src/raft/State.js"
 import { defaultLimits } from "../../src/raft/State.js"
 import { DIVERGED } from "../../src/service/RequestRules.js"
+import { realClock } from "../Clocks.js"
 import { follower } from "../raft/Fixtures.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse } from "./TestCluster.js"
@@ -24,7 +25,7 @@ const begun = (trial?: { index: 1; isDecided: boolean }, changes: Partial<Parts>
     cursor: (log, index) => log.at(index),
     pace: { isBehind: () => false },
     reads,
-    clock: Clock.make(),
+    clock: realClock(),
     offer: () => {},
     rest: (work) => work(),
     ...changes
@@ -41,7 +42,7 @@ it("an entry holds reads until its last step", () => {
 })
 
 const clockAt = (millis: () => number) =>
-  Object.assign(Clock.make(), { currentTimeNanosUnsafe: () => BigInt(1e6 * millis()) })
+  realClock({ monotonicTimeNanosUnsafe: () => BigInt(1e6 * millis()) })
 
 it("each batch reports the time of its own steps as work", () => {
   let millis = 0

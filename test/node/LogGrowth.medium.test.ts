@@ -102,7 +102,7 @@ describe("a follower postpones no snapshot for a flush that the leader's snapsho
     catchUp((cluster, leader, follower) =>
       Effect.gen(function*() {
         const batch = [call("flushall"), call("eval", "while true do end", "0")]
-        yield* Effect.forkAll(batch.map((command) => cluster.write(leader, command)))
+        yield* Effect.forEach(batch, (command) => Effect.forkChild(cluster.write(leader, command)))
         yield* until(() => cluster.store(follower).trials.current !== undefined)
         cluster.hub.isolate(follower)
         yield* elapse(cluster.write(leader, call("script", "kill")))

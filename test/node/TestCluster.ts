@@ -2,7 +2,7 @@
  * A cluster of complete nodes with a network and disks in memory, and with the test's clock. Only
  * the outermost layers differ from production.
  */
-import { Context, Effect, Exit, Fiber, FiberSet, Latch, Layer, Option, Random, Scope } from "effect"
+import { Context, Effect, Exit, Fiber, FiberSet, Latch, Layer, Random, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import * as LocalStore from "../../src/access/node/LocalStore.js"
 import * as Command from "../../src/contract/Command.js"
@@ -25,6 +25,7 @@ import * as Timeouts from "../../src/node/Timeouts.js"
 import type { Limits } from "../../src/raft/State.js"
 import * as States from "../../src/raft/State.js"
 import { Disk } from "../../src/service/Disk.js"
+import * as SeededRandom from "../../src/service/SeededRandom.js"
 import * as DiskLayer from "../../src/sim/disk/DiskLayer.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
 import * as MemoryNetwork from "../../src/sim/network/MemoryNetwork.js"
@@ -40,10 +41,10 @@ export const elapse = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
     yield* Effect.promise(turn)
     const fiber = yield* Effect.forkChild(effect)
     for (let step = 0; step < PATIENCE_STEPS; step++) {
-      if (Option.isSome(yield* Fiber.poll(fiber))) break
+      if (fiber.pollUnsafe() !== undefined) break
       yield* TestClock.adjust(STEP_MILLIS)
     }
-    if (Option.isNone(yield* Fiber.poll(fiber))) {
+    if (fiber.pollUnsafe() === undefined) {
       return yield* Effect.die(new Error("did not finish in time"))
     }
     return yield* Fiber.join(fiber)
@@ -72,7 +73,7 @@ export const make = (
     const disks = new Map(ids.map((id) => [id, MemoryDisk.make()]))
     const gates = new Map(ids.map((id) => [id, Latch.makeUnsafe(true)]))
     const readGate = Latch.makeUnsafe(true)
-    const random = Random.make(seed)
+    const random = SeededRandom.make(`${seed}`)
     const running = new Map<string, Running>()
     const fork = yield* FiberSet.makeRuntime()
     const restMillis = new Map<string, number>()
@@ -101,7 +102,11 @@ export const make = (
           Layer.provideMerge(LocalStore.layer())
         )
         const scope = yield* Scope.make()
-        const services = yield* Effect.provideService(Layer.buildWithScope(layer, scope), Random.Random, random)
+        const services = yield* Effect.provideService(
+          Layer.buildWithScope(layer, scope),
+          Random.Random,
+          random
+        )
         running.set(id, { scope, services })
       })
 

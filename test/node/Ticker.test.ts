@@ -112,7 +112,7 @@ describe("a node's ticker", () => {
       const live = yield* Clock.Clock
       const clock: Clock.Clock = {
         ...live,
-        currentTimeNanosUnsafe: () => BigInt(nowMillis) * 1_000_000n,
+        monotonicTimeNanosUnsafe: () => BigInt(nowMillis) * 1_000_000n,
         currentTimeMillisUnsafe: () => wallMillis,
         sleep: () => Effect.never
       }

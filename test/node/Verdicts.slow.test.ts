@@ -212,7 +212,7 @@ describe("an endless script", () => {
         yield* begin(cluster, leader, ENDLESS)
         const read = yield* Effect.forkChild(cluster.read(one, "a"))
         yield* elapse(Effect.sleep(3 * Timeouts.defaults.requestTimeoutMillis))
-        expect([read.pollUnsafe(), cluster.status(one).suspendsTimeouts]).toEqual([null, true])
+        expect([read.pollUnsafe(), cluster.status(one).suspendsTimeouts]).toEqual([undefined, true])
         cluster.hub.cut(one, leader)
         expect(told(yield* elapse(cluster.write(one, increment("a"))))).toBe("UnknownOutcome")
         expect(cluster.status(one)).toMatchObject({ leader, suspendsTimeouts: false })

@@ -143,7 +143,7 @@ export const fork = <A, E>(
 
 /** The exit of the fiber, if it has ended. */
 export const exitOf = <A, E>(fiber: Fiber.Fiber<A, E>): Exit.Exit<A, E> | undefined =>
-  fiber.pollUnsafe() ?? undefined
+  fiber.pollUnsafe()
 
 /** Runs events until the effect has ended. */
 export const perform = <A, E>(self: World, effect: Effect.Effect<A, E>): Exit.Exit<A, E> => {
@@ -156,8 +156,11 @@ export const perform = <A, E>(self: World, effect: Effect.Effect<A, E>): Exit.Ex
 
 /** Runs the effect and returns its result. */
 export const value = <A, E>(self: World, effect: Effect.Effect<A, E>): A =>
-  Exit.getOrElse(perform(self, effect), (cause) => {
-    throw new Error(`the effect failed: ${cause}`)
+  Exit.match(perform(self, effect), {
+    onSuccess: (result) => result,
+    onFailure: (cause) => {
+      throw new Error(`the effect failed: ${cause}`)
+    }
   })
 
 /** Runs the effect and returns its error. */

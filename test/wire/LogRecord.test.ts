@@ -3,8 +3,8 @@ import * as fc from "fast-check"
 import * as EntryId from "../../src/raft/EntryId.js"
 import * as Bytes from "../../src/wire/Bytes.js"
 import * as LogRecord from "../../src/wire/LogRecord.js"
-import * as Arbitraries from "./Arbitraries.js"
 import { itHolds } from "../Properties.js"
+import * as Arbitraries from "./Arbitraries.js"
 
 const integer = fc.oneof(fc.nat(1000), fc.maxSafeNat())
 

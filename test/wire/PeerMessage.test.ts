@@ -5,8 +5,8 @@ import * as Entry from "../../src/raft/Entry.js"
 import * as EntryId from "../../src/raft/EntryId.js"
 import type { VoteResponse } from "../../src/raft/Message.js"
 import * as PeerMessage from "../../src/wire/PeerMessage.js"
-import * as Arbitraries from "./Arbitraries.js"
 import { itHolds } from "../Properties.js"
+import * as Arbitraries from "./Arbitraries.js"
 
 type Arbitraries = {
   [Tag in PeerMessage.PeerMessage["_tag"]]: fc.Arbitrary<

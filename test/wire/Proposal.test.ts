@@ -1,10 +1,10 @@
 import { assert, describe } from "@effect/vitest"
 import * as fc from "fast-check"
-import { itHolds } from "../Properties.js"
 import * as Proposal from "../../src/wire/Proposal.js"
+import { itHolds } from "../Properties.js"
 
 const proposal = fc.record({
-  client: fc.hexaString({ minLength: 16, maxLength: 16 }),
+  client: fc.stringMatching(/^[0-9a-f]{16}$/),
   epoch: fc.maxSafeNat(),
   sequence: fc.maxSafeNat(),
   command: fc.option(fc.uint8Array(), { nil: undefined })

@@ -3,9 +3,9 @@ import * as fc from "fast-check"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
 import * as RespReply from "../../src/wire/RespReply.js"
+import { itHolds } from "../Properties.js"
 import * as NaiveReply from "./NaiveReply.js"
 import { textOf } from "./ReplyText.js"
-import { itHolds } from "../Properties.js"
 
 const written = (
   protocol: RespReply.Protocol,

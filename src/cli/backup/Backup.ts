@@ -19,10 +19,10 @@ import * as OutputFile from "./OutputFile.js"
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const { positionals: [file, ...more], given } = yield* Flags.parse(
+    const { positionals: [file, ...more], given } = yield* Effect.fromResult(Flags.parse(
       argv,
       CommandFlags.operate
-    )
+    ))
     if (!file || more.length > 0) {
       return yield* new Flags.UsageError({ message: "backup needs one argument: the file" })
     }
@@ -54,7 +54,7 @@ const copy = (
   Effect.gen(function*() {
     const next = Effect.tap(
       yield* Download.open(addresses),
-      (piece) => piece && OutputFile.attempt(path, () => write(piece))
+      (piece) => piece === undefined ? Effect.void : OutputFile.attempt(path, () => write(piece))
     )
     return (yield* BackupFile.verify(BackupSource.ofPieces(path, next, "once"))).head
   })

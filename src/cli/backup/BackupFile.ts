@@ -61,7 +61,7 @@ export const verify = (
     // The length goes first, because the checksums of a backup that is cut off are wrong, too.
     const totalBytes = BackupHead.BYTES + head.sizeBytes
     const { length } = yield* read(source, totalBytes - 1, 2)
-    if (length === 1) return yield* contents
+    if (length === 1) return yield* Effect.fromResult(contents)
     const why = length === 0 ? "cut off" : "damaged"
     return yield* unusable(source, `${why}: it should have ${totalBytes} bytes`)
   })

@@ -23,10 +23,10 @@ const usage = (message: string): Flags.UsageError => new Flags.UsageError({ mess
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const { positionals: [file, ...more], given } = yield* Flags.parse(
+    const { positionals: [file, ...more], given } = yield* Effect.fromResult(Flags.parse(
       argv,
       CommandFlags.restore
-    )
+    ))
     if (!file || more.length > 0) return yield* usage("restore needs one argument: the backup")
     const { check, data, id, listen } = yield* Flags.read(CommandFlags.restore, given)
     if (check) {
@@ -38,7 +38,9 @@ export const run = (argv: ReadonlyArray<string>) =>
     if (data === undefined || id === undefined || listen === undefined) {
       return yield* usage("restore needs --data, --id and --listen, or --check")
     }
-    const member = yield* Result.mapError(Members.parseMember(`${id}=${listen}`), usage)
+    const member = yield* Effect.fromResult(
+      Result.mapError(Members.parseMember(`${id}=${listen}`), usage)
+    )
     yield* restore(
       yield* BackupSource.open(file, "again"),
       Path.resolve(data),

@@ -1,5 +1,5 @@
 /** `raftcache doctor`: says in its first line why there is no leader, or that all is well. */
-import { Data, Effect, FiberRef, HashSet, Logger, Result } from "effect"
+import { Data, Effect, Logger, Result } from "effect"
 import type { RedisClientError } from "../../live/RedisClient.js"
 import { NOT_A_NODE } from "../../live/RedisClient.js"
 import { monotonicNow } from "../../service/MonotonicTime.js"
@@ -69,8 +69,12 @@ const awaitHealth = (addresses: Target.Addresses, millis: number): Effect.Effect
     const untilMillis = (yield* monotonicNow) + millis
     for (;;) {
       const warnings: Array<string> = []
-      const loggers = HashSet.make(Logger.make(({ message }) => warnings.push(String(message))))
-      const quiet = Effect.locally(diagnose(addresses, false), FiberRef.currentLoggers, loggers)
+      const loggers = new Set([Logger.make(({ message }) => warnings.push(String(message)))])
+      const quiet = Effect.provideService(
+        diagnose(addresses, false),
+        Logger.CurrentLoggers,
+        loggers
+      )
       const outcome = yield* quiet
       if (endsWait(outcome, addresses) || (yield* monotonicNow) >= untilMillis) {
         return yield* Effect.as(Effect.forEach(warnings, (it) => Effect.logWarning(it)), outcome)
@@ -83,7 +87,7 @@ export const run = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<void, Flags.UsageError | Unhealthy> =>
   Effect.gen(function*() {
-    const given = yield* Flags.given(argv, CommandFlags.doctor)
+    const given = yield* Effect.fromResult(Flags.given(argv, CommandFlags.doctor))
     const { compare, json, wait, ...options } = yield* Flags.read(CommandFlags.doctor, given)
     const addresses = yield* Target.all(options, given)
     const awaited = wait === undefined ? undefined : yield* awaitHealth(addresses, wait)

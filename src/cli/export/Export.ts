@@ -36,7 +36,9 @@ const RDB_FILE: OutputFile.Kind = {
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const { positionals: [file, ...more], given } = yield* Flags.parse(argv, CommandFlags.operate)
+    const { positionals: [file, ...more], given } = yield* Effect.fromResult(
+      Flags.parse(argv, CommandFlags.operate)
+    )
     if (!file || more.length > 0) {
       return yield* new Flags.UsageError({ message: "export needs one argument: the file" })
     }

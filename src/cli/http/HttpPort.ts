@@ -96,7 +96,9 @@ export interface HttpPort {
 export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, Scope.Scope> =>
   Effect.gen(function*() {
     let running: Routes.Running | undefined
-    const handler = yield* NodeHttpServer.makeHandler(Routes.make(() => running))
+    const handler = yield* NodeHttpServer.makeHandler(yield* Routes.make(() => running), {
+      scope: yield* Effect.scope
+    })
     const server = Http.createServer({ requestTimeout: PATIENCE_MILLIS }, handler)
     limitConnections(server)
     server.timeout = PATIENCE_MILLIS
@@ -106,7 +108,7 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
     const attach = Effect.gen(function*() {
       const [node, monitor] = [yield* Node, yield* Monitor.current]
       const catchingUp = yield* Effect.forkScoped(NodeReports.caughtUp(node))
-      const hasServed = (): boolean => catchingUp.pollUnsafe() !== null
+      const hasServed = (): boolean => catchingUp.pollUnsafe() !== undefined
       const obstacle = yield* Readiness.make(node, hasServed)
       running = { node, monitor, obstacle, history: yield* record(node, monitor) }
     })

@@ -48,7 +48,7 @@ const obstacle = (
         resume(Effect.succeed(each))
       })
     ).pipe(
-      Effect.tap(() => Effect.repeat(pause, { until: isWritten }).pipe(Effect.unless(isWritten))),
+      Effect.tap(() => isWritten() ? Effect.void : Effect.repeat(pause, { until: isWritten })),
       Effect.timeoutOption(READ_MILLIS)
     )
     if (Option.isNone(outcome)) {

@@ -2,9 +2,9 @@
  * What the HTTP port answers. No route changes anything or shows a key or a value, so none asks for
  * a password.
  */
-import * as HttpRouter from "@effect/platform/HttpRouter"
-import * as Response from "@effect/platform/HttpServerResponse"
 import { Effect, Option } from "effect"
+import * as HttpRouter from "effect/http/HttpRouter"
+import * as Response from "effect/http/HttpServerResponse"
 import type { Monitor } from "../../live/metrics/Monitor.js"
 import type { Node } from "../../node/Node.js"
 import { infoOf } from "../doctor/MetricChecks.js"
@@ -33,18 +33,24 @@ const readiness = ({ obstacle }: Running) =>
 /** Leadership can end while the check of readiness waits for its read. */
 const leadership = (running: Running) => {
   const ifLeader = (answer: Effect.Effect<Response.HttpServerResponse>) =>
-    Effect.suspend(() => running.node.status().role === "Leader" ? answer : notLeader)
-  return ifLeader(Effect.flatMap(readiness(running), ifLeader))
+    Effect.suspend(() =>
+      running.node.status().role === "Leader" ? answer : Effect.succeed(notLeader)
+    )
+  return ifLeader(Effect.flatMap(readiness(running), (answer) => ifLeader(Effect.succeed(answer))))
 }
 
 const metrics = ({ monitor }: Running) =>
-  Response.text(monitor.metrics(), { contentType: "text/plain; version=0.0.4; charset=utf-8" })
+  Effect.sync(() =>
+    Response.text(monitor.metrics(), { contentType: "text/plain; version=0.0.4; charset=utf-8" })
+  )
 
 const page = ({ history, monitor, node }: Running) =>
-  Response.text(StatusPage.render(node.status(), infoOf(monitor.info()), history.samples), {
-    contentType: "text/html; charset=utf-8",
-    headers: { "content-security-policy": PageAssets.POLICY, "cache-control": "no-store" }
-  })
+  Effect.sync(() =>
+    Response.text(StatusPage.render(node.status(), infoOf(monitor.info()), history.samples), {
+      contentType: "text/html; charset=utf-8",
+      headers: { "content-security-policy": PageAssets.POLICY, "cache-control": "no-store" }
+    })
+  )
 
 const notFound = Response.text("not found: GET /, /livez, /readyz, /leaderz or /metrics\n", {
   status: 404
@@ -55,16 +61,19 @@ export const make = (current: () => Running | undefined) => {
   const onceRunning = (answer: (running: Running) => Effect.Effect<Response.HttpServerResponse>) =>
     Effect.suspend(() => {
       const running = current()
-      return running === undefined ? unavailable("this node is starting") : answer(running)
+      return running === undefined
+        ? Effect.succeed(unavailable("this node is starting"))
+        : answer(running)
     })
-  return HttpRouter.empty.pipe(
-    HttpRouter.get("/livez", ok),
-    HttpRouter.get("/readyz", onceRunning(readiness)),
-    HttpRouter.get("/leaderz", onceRunning(leadership)),
-    HttpRouter.get("/metrics", onceRunning(metrics)),
-    HttpRouter.get("/", onceRunning(page)),
-    Effect.catchTag("RouteNotFound", () => notFound),
-    // The handler runs uninterruptibly, which would make a timeout wait for what it cuts short.
-    Effect.interruptible
+  return HttpRouter.toHttpEffect(HttpRouter.addAll([
+    HttpRouter.route("GET", "/livez", ok),
+    HttpRouter.route("GET", "/readyz", onceRunning(readiness)),
+    HttpRouter.route("GET", "/leaderz", onceRunning(leadership)),
+    HttpRouter.route("GET", "/metrics", onceRunning(metrics)),
+    HttpRouter.route("GET", "/", onceRunning(page))
+  ])).pipe(
+    Effect.map(
+      Effect.catchReason("HttpServerError", "RouteNotFound", () => Effect.succeed(notFound))
+    )
   )
 }

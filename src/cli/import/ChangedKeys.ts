@@ -80,9 +80,9 @@ export const track = (
     const subscribing = subscribe(address, changed)
     const connection = yield* ScopedRef.fromAcquire(subscribing)
     // The source sends the names before the replies to later requests.
-    const awaitChanges = Effect.flatMap(connection, ({ ask }) => ask("PING")).pipe(
-      Effect.orElse(() =>
-        Effect.tap(ScopedRef.set(connection, subscribing), () => changed.addAll())
+    const awaitChanges = Effect.flatMap(ScopedRef.get(connection), ({ ask }) => ask("PING")).pipe(
+      Effect.catch(() =>
+        Effect.tap(ScopedRef.set(connection, subscribing), Effect.sync(() => changed.addAll()))
       ),
       Effect.asVoid
     )

@@ -100,7 +100,7 @@ class FileImport {
 
   /** Reads the file from its beginning, and writes the batches that are not settled. */
   #pass(): Writing {
-    return Effect.gen(this, function*() {
+    return Effect.gen({ self: this }, function*() {
       const reader = new FileReader(this.#file.lengthBytes)
       const batches = new FileBatches(this.#nowMillis)
       const chunks = this.#file.read((position) => void (this.#storedBytes = position))
@@ -111,7 +111,7 @@ class FileImport {
           ? Effect.andThen(this.#checkKind(reader.head), this.#write(batch, count))
           : Effect.void
       this.#readBytes = 0
-      const reading = Effect.gen(this, function*() {
+      const reading = Effect.gen({ self: this }, function*() {
         for (let chunk; (chunk = yield* this.#next(chunks)) !== undefined;) {
           this.#readBytes += chunk.length
           tail = Buffer.concat([tail, chunk.subarray(-MARK_BYTES)]).subarray(-MARK_BYTES)
@@ -133,7 +133,7 @@ class FileImport {
 
   /** Does nothing after the first write. */
   #checkKind(head: Head): Effect.Effect<void, CommandError> {
-    return Effect.gen(this, function*() {
+    return Effect.gen({ self: this }, function*() {
       if (this.#counted > 0) return
       const warning = yield* Aof.check(this.#file, head)
       if (warning !== undefined) this.#destination.warn(warning)
@@ -162,7 +162,7 @@ class FileImport {
 
   /** `count` is the number of the batch, from 1 on. */
   #write(batch: Batch, count: number): Writing {
-    return Effect.gen(this, function*() {
+    return Effect.gen({ self: this }, function*() {
       const database = yield* this.#databaseOf(batch.database)
       const { copier } = database
       if (typeof copier !== "string") {
@@ -187,7 +187,7 @@ class FileImport {
   }
 
   #databaseOf(number: number): Effect.Effect<Database, CommandError> {
-    return Effect.gen(this, function*() {
+    return Effect.gen({ self: this }, function*() {
       if (!this.#databases.has(number)) {
         const refusal = yield* Destination.refusalOf(this.#destination, number)
         const copier = refusal ?? Destination.copierOf(this.#destination, number)

@@ -32,7 +32,7 @@ export const during = <A>(
     }
     const seen = yield* look(mark)
     // That a mark was not seen proves something only if it has been there all the time.
-    const isKept = yield* Effect.every(clusters, (cluster) => has(cluster, mark))
+    const isKept = (yield* Effect.forEach(clusters, (cluster) => has(cluster, mark))).every(Boolean)
     for (const { ask } of clusters) yield* ask("DEL", mark)
     return isKept ? seen : yield* new CommandError({ message: LOST })
   })

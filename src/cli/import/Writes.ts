@@ -2,7 +2,7 @@
  * The writes for a batch of pieces. Short strings can share one `MSET`, and so one entry of the
  * log, which costs each node far more than to store such a string.
  */
-import { Array as Arrays } from "effect"
+import { Array as Arrays, Result } from "effect"
 import type { Command } from "../../live/RedisClient.js"
 import * as Piece from "./Piece.js"
 
@@ -32,7 +32,10 @@ export const joined = (pieces: ReadonlyArray<Piece.Piece>): ReadonlyArray<Write>
   const isJoinable = (piece: Piece.Piece): piece is StringPiece =>
     piece._tag === "String" && piece.expiresAtMillis === undefined &&
     piece.key.length + piece.value.length <= JOINED_BYTES && !isRepeated.get(piece.key)
-  const [others, strings] = Arrays.partition(pieces, isJoinable)
+  const [strings, others] = Arrays.partition(
+    pieces,
+    (piece) => isJoinable(piece) ? Result.succeed(piece) : Result.fail(piece)
+  )
   return [...separate(others), ...Arrays.chunksOf(strings, JOINED_KEYS).map(join)]
 }
 

@@ -67,7 +67,9 @@ const load = (environment: Environment, file: string): Effect.Effect<Replay, Usa
     try: () => environment.readFile(file),
     catch: (cause) => refuse(messageOf(cause))
   }).pipe(
-    Effect.flatMap((text) => Result.mapError(environment.engine.decode(text), refuse))
+    Effect.flatMap((text) =>
+      Effect.fromResult(Result.mapError(environment.engine.decode(text), refuse))
+    )
   )
 }
 
@@ -166,7 +168,10 @@ const reportRun = (session: Session, replay: Replay | undefined) => {
     decisions: replay?.decisions,
     command: commandOf(session, seed)
   })
-  return Effect.merge(SimFindings.report(session, repeated, firstFailure?.violation))
+  return Effect.catch(
+    SimFindings.report(session, repeated, firstFailure?.violation),
+    Effect.succeed
+  )
 }
 
 const summarize = (session: Session, wallMillis: number): Effect.Effect<void> => {

@@ -67,14 +67,14 @@ export const read = (
   argv: ReadonlyArray<string>
 ): Effect.Effect<Options, Flags.UsageError> =>
   Effect.gen(function*() {
-    const source = yield* Flags.given(argv, sim)
+    const source = yield* Effect.fromResult(Flags.given(argv, sim))
     const given = yield* Flags.read(sim, source)
     const conflict = conflictOf(given)
     if (conflict !== undefined) return yield* new Flags.UsageError({ message: conflict })
-    const job = yield* Result.mapError(
+    const job = yield* Effect.fromResult(Result.mapError(
       jobOf(given),
       (message) => new Flags.UsageError({ message })
-    )
+    ))
     if (job._tag !== "Soak") yield* Flags.refuseUnused(source, ["workers"], "there is only one run")
     const { application, json, nodes, shrink, trace, twice, workers } = given
     return { job, application, nodes, workers, json, shrink, trace, twice }

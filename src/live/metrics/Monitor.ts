@@ -57,7 +57,10 @@ export const layer = (setup: NodeMetrics.Setup): Layer.Layer<Monitor, never, Nod
   Layer.effect(Monitor, Effect.zipWith(Node, LocalStore, (node, store) => make(node, store, setup)))
 
 /** The services of a simulated node, whose monitor reports nothing of the real machine. */
-export const simulated = (node: Node["Service"], store: Store): Context.Context<Node | LocalStore> =>
+export const simulated = (
+  node: Node["Service"],
+  store: Store
+): Context.Context<Node | LocalStore> =>
   Context.make(Node, node).pipe(
     Context.add(LocalStore, store),
     Context.add(Monitor, make(node, store, {}, System.simulated))
@@ -67,10 +70,9 @@ export const simulated = (node: Node["Service"], store: Store): Context.Context<
  * The monitor that `RaftCache.layer` provides beside its node. It is no requirement, so that a
  * mocked node needs none: such a node gets a new one.
  */
-export const current: Effect.Effect<Monitor["Service"], never, Node | LocalStore> = Effect.contextWith(
-  (
-    context: Context.Context<Node | LocalStore>
-  ) =>
+export const current: Effect.Effect<Monitor["Service"], never, Node | LocalStore> = Effect.map(
+  Effect.context<Node | LocalStore>(),
+  (context) =>
     Option.getOrElse(
       Context.getOption(context, Monitor),
       () => make(Context.get(context, Node), Context.get(context, LocalStore))

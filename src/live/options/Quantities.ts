@@ -1,5 +1,5 @@
 /** Reads sizes and times as people write them, for options and flags alike. */
-import { Duration, Option } from "effect"
+import { Duration, Option, Predicate } from "effect"
 import { parseBytes } from "../../base/ByteSize.js"
 
 /** NaN if `given` is no number, and no text of one. */
@@ -42,11 +42,22 @@ export const shortMillis = (given: unknown): number => {
   return Number(count) * (UNIT_MILLIS.get(unit) ?? NaN)
 }
 
+const PARTS = /^(weeks|days|hours|minutes|(milli|micro|nano)?seconds)$/
+
+/** Effect reads any object, such as a `Date` or `{ minute: 5 }`, as a duration of 0. */
+const isDurationInput = (given: unknown): given is Duration.Input => {
+  if (!Predicate.isObject(given) || Duration.isDuration(given)) return given !== undefined
+  const parts = Object.entries(given)
+  return parts.length > 0 &&
+    parts.every(([name, count]) => PARTS.test(name) && typeof count === "number")
+}
+
 /** A plain number is milliseconds. NaN if `given` is no duration. */
 export const toMillis = (given: unknown): number => {
   if (typeof given === "number" || Number.isFinite(toNumber(given))) return toNumber(given)
   const input = typeof given === "string" ? given.trim().toLowerCase() : given
-  return Option.match(Duration.decodeUnknown(input), {
+  if (!isDurationInput(input)) return shortMillis(input)
+  return Option.match(Duration.fromInput(input), {
     onNone: () => shortMillis(input),
     onSome: Duration.toMillis
   })

@@ -4,7 +4,7 @@
  * cannot be cancelled, and waits for one of two threads. So a node that started one for each
  * attempt to reach a dead peer would delay the look-ups of all other peers without limit.
  */
-import { Deferred, Effect, FiberId, Result } from "effect"
+import { Deferred, Effect, Result } from "effect"
 import Dns from "node:dns"
 import { isIP } from "node:net"
 
@@ -66,7 +66,7 @@ const ask = (host: string, done: (result: Result.Result<Found, string>) => void)
 
 /** Looks up `host` once, and waits as long as the resolver needs. Fails with an error message. */
 export const lookUp = (host: string): Effect.Effect<Found, string> =>
-  Effect.callback((resume) => ask(host, resume))
+  Effect.callback((resume) => ask(host, (found) => resume(Effect.fromResult(found))))
 
 /**
  * Returns a look-up of `host` to run before each attempt to connect. At most one request to the
@@ -77,20 +77,21 @@ export const repeated = (host: string): Effect.Effect<Found, string> => {
   let previous: Found | undefined
   let underWay: Deferred.Deferred<Found, string> | undefined
   const start = (): Deferred.Deferred<Found, string> => {
-    const answer = underWay = Deferred.makeUnsafe<Found, string>(FiberId.none)
+    const answer = underWay = Deferred.makeUnsafe<Found, string>()
     ask(host, (result) => {
       underWay = undefined
       if (Result.isSuccess(result)) previous = result.success
-      Deferred.doneUnsafe(answer, result)
+      Deferred.doneUnsafe(answer, Effect.fromResult(result))
     })
     return answer
   }
   if (!isName(host)) return lookUp(host)
   return Effect.suspend(() =>
     Deferred.await(underWay ?? start()).pipe(
-      Effect.timeoutFail({
+      Effect.timeoutOrElse({
         duration: previous === undefined ? FIRST_WAIT_MILLIS : REFRESH_WAIT_MILLIS,
-        onTimeout: () => `the DNS lookup of ${host} takes more than ${FIRST_WAIT_MILLIS} ms`
+        orElse: () =>
+          Effect.fail(`the DNS lookup of ${host} takes more than ${FIRST_WAIT_MILLIS} ms`)
       }),
       Effect.catch((why) => previous === undefined ? Effect.fail(why) : Effect.succeed(previous))
     )

@@ -17,7 +17,7 @@ const withoutWildcard = (bound: string): ReadonlyArray<string> =>
 /** The addresses that a server on `host` would serve. None if this machine cannot listen there. */
 const addressesOf = (host: string): Effect.Effect<ReadonlyArray<string>> =>
   Transport.listen({ host, port: 0, exclusive: true }, (socket) => socket.destroy(), () => {}).pipe(
-    Effect.tap(({ close }) => close()),
+    Effect.tap(({ close }) => Effect.sync(() => close())),
     Effect.flatMap(({ address }) => Effect.try(() => withoutWildcard(address))),
     Effect.orElseSucceed(() => []),
     Effect.uninterruptible

@@ -23,10 +23,13 @@ export const probe = (
   peer: string,
   address: string
 ): Effect.Effect<string | undefined> =>
-  Effect.merge(Effect.map(greet(self, peer, address), (answer) =>
+  Effect.match(greet(self, peer, address), {
+    onFailure: (why) => why,
     // Count a refusal as an answer: the peer is running, and may be a member that accepts other
     // nodes.
-    "reason" in answer && answer.reason !== "RefusedByPeer" ? answer.message : undefined))
+    onSuccess: (answer) =>
+      "reason" in answer && answer.reason !== "RefusedByPeer" ? answer.message : undefined
+  })
 
 /**
  * Whether this node's member already runs at `address`, on another copy of this node's folder. A
@@ -56,7 +59,7 @@ const greet = (
   tls?: Transport.ConnectTls
 ): Effect.Effect<Answer, string> =>
   Effect.gen(function*() {
-    const parsed = yield* Members.parseAddress(address)
+    const parsed = yield* Effect.fromResult(Members.parseAddress(address))
     const found = yield* HostName.lookUp(parsed.host)
     const timeLimits = {
       handshakeMillis: TcpLink.DIAL_LIMIT_MILLIS,

@@ -59,7 +59,9 @@ const read = (text: string): Option.Option<RedisUrl> =>
     const hasPort = !/^([^:]+|\[.*\])$/.test(place)
     const decode = Option.liftThrowable(decodeURIComponent)
     return {
-      ...yield* Result.getSuccess(Members.parseAddress(hasPort ? place : `${place}:${DEFAULT_PORT}`)),
+      ...yield* Result.getSuccess(
+        Members.parseAddress(hasPort ? place : `${place}:${DEFAULT_PORT}`)
+      ),
       isTls: scheme!.toLowerCase() === "rediss",
       ...(user === "" ? {} : { user: yield* decode(user) }),
       ...(password === "" ? {} : { password: yield* decode(password) }),

@@ -153,9 +153,9 @@ export const read = (files: Given): Effect.Effect<Contents, string> =>
     const key = yield* textOf("TLS key", files.keyFile, files.key)
     const ca = yield* textOf("TLS authorities", files.caFile, files.ca)
     const where = files.ca === undefined ? `the TLS CA file ${files.caFile}` : "`ca`"
-    if (ca !== undefined) yield* certificatesOf(ca, where)
+    if (ca !== undefined) yield* Effect.fromResult(certificatesOf(ca, where))
     const settings = Struct.pick(files, [...CONTEXT_SETTINGS]) as Tls.SecureContextOptions
-    yield* checkSettings(settings)
+    yield* Effect.fromResult(checkSettings(settings))
     const context: Tls.SecureContextOptions = { ...settings, ca, cert, key }
     if (cert === undefined && key === undefined) {
       return { context, validFromMillis: -Infinity, expiresAtMillis: Infinity }
@@ -166,7 +166,7 @@ export const read = (files: Given): Effect.Effect<Contents, string> =>
           "together. Give both"
       )
     }
-    return { context, ...yield* checkPair(files, cert, key) }
+    return { context, ...yield* Effect.fromResult(checkPair(files, cert, key)) }
   })
 
 /** Returns each list in the option `crl` by itself, because Node.js reads only one of a text. */

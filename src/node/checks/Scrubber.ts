@@ -2,7 +2,7 @@
  * Finds files that have rotted while the node runs, and replaces them by a snapshot of the state in
  * memory. Otherwise the damage would show only at the next start, when that state is gone.
  */
-import { Cause, Effect, Exit, FiberSet, type Scope, Semaphore } from "effect"
+import { Cause, Effect, Exit, Fiber, FiberSet, type Scope, Semaphore } from "effect"
 import type { Index } from "../../raft/EntryId.js"
 import type { State } from "../../raft/State.js"
 import type { CheckMode, FileChecks } from "../../service/Storage.js"
@@ -109,7 +109,7 @@ export const make = (
       // In a fiber of the scope, so that it ends with the node.
       checkNow: (checked) =>
         Effect.map(
-          Effect.suspend(() => fork(Effect.forEach(checked, quick)).await),
+          Effect.suspend(() => Fiber.await(fork(Effect.forEach(checked, quick)))),
           (exit) => Exit.isSuccess(exit) && !parts.state().snapshots.isRepair
         )
     }

@@ -25,13 +25,13 @@ export const FILE = "identity"
  */
 const FORMAT_VERSION = 2
 
-const Id = Schema.String.pipe(Schema.pattern(/^[0-9a-f]{16}$/))
+const Id = Schema.String.check(Schema.isPattern(/^[0-9a-f]{16}$/))
 
 const Contents = Schema.fromJsonString(Schema.Struct({
   format: Schema.Literal(FORMAT_VERSION),
   clusterId: Id,
   nodeId: Schema.String,
-  members: Schema.Record({ key: Schema.String, value: Schema.String }),
+  members: Schema.Record(Schema.String, Schema.String),
   incarnation: Id,
   start: Schema.Natural,
   /**

@@ -83,11 +83,11 @@ export const make = (
       // A node serves while its disk hangs, but not without the peer that may be its next leader.
       const recordOrGoOn = Effect.gen(function*() {
         const forget = Effect.sync(() => unrecorded.get(id) === lineage && unrecorded.delete(id))
-        const whole = Effect.uninterruptible(exclusively(Effect.ensuring(record, forget)))
-        const recording = yield* Effect.forkChild(whole)
+        const whole = exclusively(Effect.ensuring(record, forget))
+        const recording = yield* Effect.forkChild(whole, { uninterruptible: true })
         yield* Effect.timeoutOption(Fiber.await(recording), RECORD_WAIT_MILLIS)
         const decision = yield* decideNow
-        const mayGoOn = recording.pollUnsafe() === null &&
+        const mayGoOn = recording.pollUnsafe() === undefined &&
           decision !== "New" && decision.admission === admitted &&
           descends(lineage, unrecorded.get(id) ?? lineage)
         if (!mayGoOn) return yield* Fiber.join(recording)

@@ -20,7 +20,7 @@ export const read = <A>(
   disk: Disk["Service"],
   file: string,
   formatVersion: number,
-  contents: Schema.Schema<A, string>
+  contents: Schema.Codec<A, string>
 ): Effect.Effect<A, DiskError | StorageError> =>
   Effect.gen(function*() {
     const { location } = disk
@@ -28,7 +28,7 @@ export const read = <A>(
     const line = text.slice(0, text.indexOf("\n"))
     const corrupt = (why: string) => StorageFailure.corrupt(location, file, why)
     if (text !== render(line)) return yield* corrupt("the checksum of the file is wrong")
-    const decode = <A>(schema: Schema.Schema<A, string>) =>
+    const decode = <A>(schema: Schema.Codec<A, string>) =>
       Effect.mapError(Schema.decodeEffect(schema)(line), ({ message }) => corrupt(message))
     const { format } = yield* decode(Format)
     if (format !== formatVersion) return yield* StorageFailure.otherFormat(location, file, format)
@@ -39,7 +39,7 @@ export const read = <A>(
 export const write = <A>(
   disk: Disk["Service"],
   file: string,
-  contents: Schema.Schema<A, string>,
+  contents: Schema.Codec<A, string>,
   value: A
 ): Effect.Effect<void, DiskError> =>
   Effect.gen(function*() {

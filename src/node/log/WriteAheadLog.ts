@@ -53,12 +53,12 @@ const make = (
     const { base, snapshot } = beginning
     const tail: Tail = { formatVersion, hardState, lastIndex, beginning, segments }
     const limitBytes = options.segmentLimitBytes ?? Segment.LIMIT_BYTES
-    const runtime = yield* Effect.context<never>()
+    const context = yield* Effect.context<never>()
     const clock = yield* Clock.Clock
-    const writer = new LogWriter(disk, incarnation, tail, index, limitBytes, runtime, clock)
+    const writer = new LogWriter(disk, incarnation, tail, index, limitBytes, context, clock)
     // Ignore a failure: a folder that is not marked as closed is opened as after a crash.
     yield* Effect.addFinalizer(() =>
-      Effect.ignore(Effect.whenEffect(identity.update({ isClosed: true }), writer.close))
+      Effect.ignore(Effect.when(identity.update({ isClosed: true }), writer.close))
     )
     const blockBytes = options.snapshotBlockBytes ?? SnapshotFiles.BLOCK_BYTES
     return Storage.of({

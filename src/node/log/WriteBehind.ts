@@ -31,7 +31,7 @@ export const make = (
     let spare: Uint8Array | undefined
     let [filledBytes, unsyncedBytes] = [0, 0]
     const limit = new UnsyncedLimit()
-    let writing: Fiber.Fiber<void, DiskError> = Fiber.void
+    let writing: Fiber.Fiber<void, DiskError> | undefined
 
     const write = (bytes: Uint8Array): Effect.Effect<void, DiskError> =>
       Effect.gen(function*() {
@@ -49,7 +49,7 @@ export const make = (
         }
       })
 
-    const written = Effect.suspend(() => Fiber.join(writing))
+    const written = Effect.suspend(() => writing === undefined ? Effect.void : Fiber.join(writing))
 
     const flush = Effect.gen(function*() {
       if (filledBytes === 0) return

@@ -69,8 +69,8 @@ export const close = (
     // A node that drains takes no more writes.
     writes.logAll()
     yield* within(leftOf(CLOSING_MILLIS - LINGER_MILLIS), node.drain)
-    yield* within(LINGER_MILLIS, closed)
+    yield* within(LINGER_MILLIS, Deferred.await(closed))
     for (const connection of connections) connection.drain()
-    if (Option.isSome(yield* within(CLOSE_GRACE_MILLIS, closed))) return
+    if (Option.isSome(yield* within(CLOSE_GRACE_MILLIS, Deferred.await(closed)))) return
     for (const connection of connections) connection.abort()
   })

@@ -97,7 +97,7 @@ export class ClientTls {
   /** Gives `listener` the new contents of the files whenever they change. Never ends. */
   follow(listener: Transport.Listener): Effect.Effect<void> {
     let known: string | undefined
-    const look = Effect.gen(this, function*() {
+    const look = Effect.gen({ self: this }, function*() {
       const isAsked = Option.isSome(yield* Effect.timeoutOption(this.#asked.await, CHECK_MILLIS))
       this.#asked.closeUnsafe()
       if (isAsked) this.#problem = undefined
@@ -112,7 +112,7 @@ export class ClientTls {
   }
 
   #replace(listener: Transport.Listener): Effect.Effect<void, string> {
-    return Effect.gen(this, function*() {
+    return Effect.gen({ self: this }, function*() {
       const contents = yield* read(this.#options)
       const isSame = JSON.stringify(contents) === JSON.stringify(this.#inUse)
       if (!isSame && hasExpired(contents) && !hasExpired(this.#inUse)) {

@@ -2,8 +2,8 @@
  * A simulated machine without a node: its clock, and the processes that run on it one after
  * another. They reach the cluster as clients (SimClientNetwork.ts).
  */
-import { Clock, Effect, Exit, Logger, Random, Runtime, RuntimeFlags, Scope } from "effect"
-import * as DeadFibers from "../engine/DeadFibers.js"
+import { Clock, Effect, Exit, Logger, Random, Scope } from "effect"
+import * as SeededRandom from "../../service/SeededRandom.js"
 import { SimClock } from "../engine/SimClock.js"
 import { SimScheduler } from "../engine/SimScheduler.js"
 import { NO_NODE } from "../engine/Timeline.js"
@@ -23,8 +23,6 @@ export interface Hooks {
 
 /** The name of a client's machine: `c1` for number 0, and so on. */
 export const clientId = (number: number): string => `c${number + 1}`
-
-const runtime = Runtime.disableRuntimeFlag(Runtime.defaultRuntime, RuntimeFlags.RuntimeMetrics)
 
 export class ClientHost {
   readonly number: number
@@ -79,10 +77,10 @@ export class ClientHost {
     const seed = `${this.#world.scenario.seed}/${this.id}/${++this.#fibers}`
     const inside = program.pipe(
       Effect.provideService(Clock.Clock, this.clock.service),
-      Effect.provideService(Random.Random, Random.make(seed)),
-      Effect.provide(Logger.replace(Logger.defaultLogger, this.#logger))
+      Effect.provideService(Random.Random, SeededRandom.make(seed)),
+      Effect.provideService(Logger.CurrentLoggers, new Set([this.#logger]))
     )
-    Effect.runForkWith(runtime)(inside, { scheduler: this.#process!.scheduler, immediate: false })
+    this.#process!.scheduler.fork(inside)
   }
 
   /** Ends the process at once. No finalizer runs, so the cluster is not told. */
@@ -95,7 +93,7 @@ export class ClientHost {
     if (this.#status !== "Running") return
     this.#status = "Stopping"
     const closed = Scope.close(this.#process!.scope, Exit.void)
-    this.run(Effect.andThen(closed, () => this.#end("has stopped")))
+    this.run(Effect.map(closed, () => this.#end("has stopped")))
   }
 
   pause(forMicros: number): void {
@@ -109,7 +107,6 @@ export class ClientHost {
   /** Kills the process at the end of the simulation, so that none of its code runs again. */
   discard(): void {
     this.#process?.scheduler.kill()
-    DeadFibers.release()
   }
 
   /** Adds a sentence about this machine to the trace. */

@@ -87,7 +87,7 @@ export class ClientProgram {
     this.#caller = { client: parts.number + 1, seenIndex: 0, lastWrite: undefined }
   }
 
-  readonly run: Effect.Effect<void, never, Scope.Scope> = Effect.gen(this, function*() {
+  readonly run: Effect.Effect<void, never, Scope.Scope> = Effect.gen({ self: this }, function*() {
     const { access, dice, isOver } = this.#parts
     const keeper = yield* LeaseKeeper.make(access, undefined, yield* Clock.Clock)
     // The row of a client that seldom writes and holds no lease ends while the client lives.
@@ -178,7 +178,7 @@ export class ClientProgram {
   )
 
   /** Once it is open, the feed must outlive every node. */
-  readonly #follow: Effect.Effect<void> = Effect.gen(this, function*() {
+  readonly #follow: Effect.Effect<void> = Effect.gen({ self: this }, function*() {
     const opened = yield* Effect.callback<Outcome<Feed>>((resume) =>
       this.#parts.access.follow(
         Counter.KEY,
@@ -229,7 +229,7 @@ export class ClientProgram {
   })
 
   #hold(keeper: LeaseKeeper.LeaseKeeper): Effect.Effect<void> {
-    return Effect.gen(this, function*() {
+    return Effect.gen({ self: this }, function*() {
       const { dice, isOver, leases, number } = this.#parts
       const ttlMillis = dice.oneOf([400, 800, 2_000])
       const lease = keeper.take({

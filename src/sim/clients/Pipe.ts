@@ -52,7 +52,7 @@ export class Pipe {
         const receiver = this.#receiver()
         // As a task, so that a paused process receives nothing.
         if (receiver === undefined) this.#deliver()
-        else receiver.scheduleTask(() => this.#deliver(), 0)
+        else receiver.scheduleTask(() => this.#deliver())
       } else if (losses < this.#lossesLimit) {
         this.#transmit(this.#timeline.nowMicros + RETRANSMIT_MICROS, losses + 1)
       }

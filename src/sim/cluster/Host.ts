@@ -3,13 +3,24 @@
  * process runs the production node program, including its write-ahead log, on simulated services. A
  * crash ends the process at once; a stop asks it to shut down.
  */
-import { Cause, Clock, Effect, Exit, Layer, Logger, Random, References, Runtime, RuntimeFlags, Scope } from "effect"
+import {
+  Cause,
+  Clock,
+  Context,
+  Effect,
+  Exit,
+  Layer,
+  Logger,
+  Random,
+  References,
+  Scope
+} from "effect"
 import { Node } from "../../node/Node.js"
 import * as FeatureLevel from "../../raft/FeatureLevel.js"
+import * as SeededRandom from "../../service/SeededRandom.js"
 import type { StorageError } from "../../service/Storage.js"
 import type { Application, Machine } from "../Application.js"
 import { SimDisk } from "../disk/SimDisk.js"
-import * as DeadFibers from "../engine/DeadFibers.js"
 import { SimClock } from "../engine/SimClock.js"
 import { SimScheduler } from "../engine/SimScheduler.js"
 import type { World } from "../engine/World.js"
@@ -45,12 +56,6 @@ export type Status = "Down" | "Starting" | "Running" | "Stopping" | "Failed" | "
  * How a process ended: `stopped` if it answered its pending requests first, `died` if it did not.
  */
 export type Ending = "stopped" | "died"
-
-/**
- * The runtime for all processes, without fiber metrics: these cost more than the fibers do, and the
- * simulator does not use them.
- */
-const runtime = Runtime.disableRuntimeFlag(Runtime.defaultRuntime, RuntimeFlags.RuntimeMetrics)
 
 export interface Hooks {
   readonly ended: (how: Ending) => void
@@ -196,10 +201,7 @@ export class Host {
     this.disk.hasMisread = false
     this.#isPaused = false
     this.#become("Starting", "starts")
-    Effect.runForkWith(runtime)(this.#program(nodeProcess), {
-      scheduler: nodeProcess.scheduler,
-      immediate: false
-    })
+    nodeProcess.scheduler.fork(this.#program(nodeProcess))
   }
 
   /**
@@ -236,10 +238,7 @@ export class Host {
         this.#end("Down", "has stopped", "stopped")
       })
     )
-    Effect.runForkWith(runtime)(this.#inside(close), {
-      scheduler: nodeProcess.scheduler,
-      immediate: false
-    })
+    nodeProcess.scheduler.fork(this.#inside(close))
   }
 
   /** Upgrades the node to the newest version of the program. */
@@ -286,7 +285,6 @@ export class Host {
   /** Kills the process at the end of the simulation, so that none of its code runs again. */
   discard(): void {
     this.#nodeProcess?.scheduler.kill()
-    DeadFibers.release()
   }
 
   #program(nodeProcess: NodeProcess): Effect.Effect<void> {
@@ -304,9 +302,9 @@ export class Host {
       reportApplied: SlowApplying.make(this.#world, this.number, scheduler),
       rest: ScriptConditions.prepare(this.#world, this.number, this.#starts, machine, scheduler)
     })
-    const run = Effect.gen(this, function*() {
+    const run = Effect.gen({ self: this }, function*() {
       const context = yield* Layer.buildWithScope(node, nodeProcess.scope)
-      const service = yield* Effect.provide(Node, context)
+      const service = Context.get(context, Node)
       nodeProcess.node = service
       this.#oracles.started(this.number, service)
       if (!nodeProcess.isStopping) {
@@ -328,8 +326,8 @@ export class Host {
     const seed = `${this.#world.scenario.seed}/${this.id}/${this.#starts}`
     return effect.pipe(
       Effect.provideService(Clock.Clock, this.clock.service),
-      Effect.provideService(Random.Random, Random.make(seed)),
-      Effect.provide(Logger.replace(Logger.defaultLogger, this.#logger)),
+      Effect.provideService(Random.Random, SeededRandom.make(seed)),
+      Effect.provideService(Logger.CurrentLoggers, new Set([this.#logger])),
       Effect.provideService(References.MinimumLogLevel, "Info")
     )
   }
@@ -389,7 +387,6 @@ export class Host {
     this.#network.detach(this.number, this.#isMachineDown)
     this.#oracles.ended(this.number)
     this.#hooks.ended(how)
-    DeadFibers.release()
     this.#become(status, why)
     if (status !== "Lost" && nodeProcess?.mustRestart === true) this.start()
   }

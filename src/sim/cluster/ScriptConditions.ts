@@ -38,5 +38,5 @@ export const prepare = (
     store.trials.guardMemory = () => () => !dice.chance(shortage)
   }
   return (work) =>
-    void timeline.after(stepMicros, node, "step of a script", () => scheduler.scheduleTask(work, 0))
+    void timeline.after(stepMicros, node, "step of a script", () => scheduler.scheduleTask(work))
 }

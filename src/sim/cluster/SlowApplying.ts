@@ -11,5 +11,5 @@ export const make =
     const micros = Math.min(entries * (applyMicros[node] ?? 0), safetyMicros - world.nowMicros)
     if (micros <= 0) return offer(applied)
     const report = (): void => offer({ ...applied, workBytes: micros * WORK_BYTES_PER_MICRO })
-    world.timeline.after(micros, node, "entries applied", () => scheduler.scheduleTask(report, 0))
+    world.timeline.after(micros, node, "entries applied", () => scheduler.scheduleTask(report))
   }

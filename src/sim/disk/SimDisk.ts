@@ -269,7 +269,7 @@ export class SimDisk {
       this.hasMisread = true
       return chooser.pick("disk", 2) === 0
         ? Effect.fail(this.#error("read", name, "Failed", "input/output error"))
-        : Effect.tap(read, () => void (target[chooser.pick("disk", target.length)]! ^= 1))
+        : Effect.tap(read, Effect.sync(() => target[chooser.pick("disk", target.length)]! ^= 1))
     })
   }
 

@@ -68,9 +68,11 @@ export class SimClock {
     this.errorMillis = { least: conditions.skewMillis, most: conditions.skewMillis }
     this.service = {
       currentTimeMillisUnsafe: () => this.#wallMillis(),
-      currentTimeNanosUnsafe: () => BigInt(this.#monotonicMicros()) * 1_000n,
+      currentTimeNanosUnsafe: () => this.#monotonicNanos(),
+      monotonicTimeNanosUnsafe: () => this.#monotonicNanos(),
       currentTimeMillis: Effect.sync(() => this.#wallMillis()),
-      currentTimeNanos: Effect.sync(() => BigInt(this.#monotonicMicros()) * 1_000n),
+      currentTimeNanos: Effect.sync(() => this.#monotonicNanos()),
+      monotonicTimeNanos: Effect.sync(() => this.#monotonicNanos()),
       sleep: (duration) => this.#sleep(duration)
     }
   }
@@ -90,6 +92,10 @@ export class SimClock {
 
   #monotonicMicros(): number {
     return drifted(this.#timeline.nowMicros, this.drift)
+  }
+
+  #monotonicNanos(): bigint {
+    return BigInt(this.#monotonicMicros()) * 1_000n
   }
 
   #wallMillis(): number {

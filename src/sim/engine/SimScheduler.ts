@@ -4,14 +4,13 @@
  * the next one. The tasks of a paused process are withheld. The tasks of a crashed process are
  * dropped, so that none of its code runs again, finalizers included.
  */
-import { type Fiber, FiberId, type Scheduler } from "effect"
+import { Context, Effect, type Fiber, type Scheduler } from "effect"
+import * as Tasks from "../../service/Tasks.js"
 import type { Chooser } from "./Chooser.js"
-
-type AnyFiber = Fiber.Fiber<unknown, unknown>
 
 interface Ready {
   readonly scheduler: SimScheduler
-  readonly task: Scheduler.Task
+  readonly task: Tasks.Task
   readonly key: number
 }
 
@@ -21,9 +20,6 @@ interface Ready {
  */
 export const TASKS_LIMIT = 1_000_000
 
-/** Number of operations after which a fiber yields to others. */
-const OPERATIONS_LIMIT = 2_048
-
 /** The tasks of all schedulers that are ready to run. */
 export class ReadyTasks {
   readonly #ready: Array<Ready> = []
@@ -32,7 +28,7 @@ export class ReadyTasks {
    * Numbers the fibers in the order in which they are first scheduled. Effect's own fiber ids
    * differ between runs, because they count all fibers of the real process.
    */
-  readonly #keys = new WeakMap<AnyFiber, number>()
+  readonly #keys = new WeakMap<object, number>()
   #nextKey = 1
   #isOpen = false
   /** If it is set, `add` may be called outside of `run`. It must schedule an event. */
@@ -74,35 +70,37 @@ export class ReadyTasks {
    * Adds a task that is ready. Throws outside of `run`: only simulated events may wake fibers, not
    * real promises, timers or sockets.
    */
-  add(scheduler: SimScheduler, task: Scheduler.Task, fiber: AnyFiber | undefined): void {
+  add(scheduler: SimScheduler, task: Tasks.Task, owner: object | undefined): void {
     if (!this.#isOpen && this.onOutside !== undefined) this.onOutside()
     else if (!this.#isOpen) {
-      const name = fiber === undefined ? "a fiber" : `fiber ${FiberId.threadName(fiber.id())}`
       throw new Error(
-        `${name} of ${scheduler.name} was woken from outside the simulation: it waited ` +
+        `a fiber of ${scheduler.name} was woken from outside the simulation: it waited ` +
           "for a real promise, timer or socket. Simulated code may wait only for Effect's " +
           "Clock and for the simulated network and disk."
       )
     }
-    this.#ready.push({ scheduler, task, key: this.#keyOf(fiber) })
+    this.#ready.push({ scheduler, task, key: this.#keyOf(owner) })
   }
 
-  #keyOf(fiber: AnyFiber | undefined): number {
-    if (fiber === undefined) return 0
-    const known = this.#keys.get(fiber)
+  #keyOf(owner: object | undefined): number {
+    if (owner === undefined) return 0
+    const known = this.#keys.get(owner)
     if (known !== undefined) return known
-    this.#keys.set(fiber, this.#nextKey)
+    this.#keys.set(owner, this.#nextKey)
     return this.#nextKey++
   }
 }
 
 export class SimScheduler implements Scheduler.Scheduler {
+  /** No task waits for the real event loop. */
+  readonly executionMode = "sync"
   /** The name of the process that owns the fibers, for error messages. */
   readonly name: string
   readonly #tasks: ReadyTasks
+  readonly #fibers = Tasks.scheduler((task, _, owner) => this.#add(task, owner))
   #state: "Running" | "Paused" | "Dead" = "Running"
   #pauses = 0
-  #withheld: Array<Scheduler.Task> = []
+  #withheld: Array<Tasks.Task> = []
 
   constructor(name: string, tasks: ReadyTasks) {
     this.name = name
@@ -113,15 +111,29 @@ export class SimScheduler implements Scheduler.Scheduler {
     return this.#state
   }
 
-  shouldYield(fiber: AnyFiber): number | false {
-    return fiber.currentOpCount > OPERATIONS_LIMIT ? 0 : false
+  shouldYield(fiber: Fiber.Fiber<unknown, unknown>): boolean {
+    return this.#fibers.shouldYield(fiber)
   }
 
-  scheduleTask(task: Scheduler.Task, _priority: number, fiber?: AnyFiber): void {
-    if (this.#state !== "Dead") this.#tasks.add(this, task, fiber)
+  makeDispatcher(): Scheduler.SchedulerDispatcher {
+    return this.#fibers.makeDispatcher()
   }
 
-  withhold(task: Scheduler.Task): void {
+  /** Runs work that is no fiber. */
+  scheduleTask(task: Tasks.Task): void {
+    this.#add(task, undefined)
+  }
+
+  /** Starts a fiber of this process. Unlike `Effect.runFork`, it runs none of it at once. */
+  fork<A, E>(effect: Effect.Effect<A, E>, context = Context.empty()): void {
+    this.scheduleTask(() => Effect.runForkWith(context)(effect, { scheduler: this }))
+  }
+
+  #add(task: Tasks.Task, owner: object | undefined): void {
+    if (this.#state !== "Dead") this.#tasks.add(this, task, owner)
+  }
+
+  withhold(task: Tasks.Task): void {
     if (this.#state === "Paused") this.#withheld.push(task)
   }
 

@@ -68,7 +68,7 @@ const reliable = (
   conditions: Scenario["network"],
   dropPerMille: number
 ): Scenario["network"] => ({
-  ...Struct.omit(conditions, "bytesPerSecond"),
+  ...Struct.omit(conditions, ["bytesPerSecond"]),
   delay: DELAY,
   dropPerMille,
   duplicatePerMille: 0,

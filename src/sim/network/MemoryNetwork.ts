@@ -8,10 +8,11 @@
  * Without a delay, two nodes can exchange payloads endlessly before any real timer fires. A test
  * that runs in real time and needs timers should set a delay of at least a millisecond.
  */
-import { Effect, Layer, type Scope, Utils } from "effect"
+import { Effect, Layer, type Scope } from "effect"
 import * as Pieces from "../../base/bytes/Pieces.js"
 import type { Receiver } from "../../service/Network.js"
 import { Network } from "../../service/Network.js"
+import * as SeededRandom from "../../service/SeededRandom.js"
 import { FRAME_LIMIT_BYTES } from "../../wire/Frame.js"
 import * as DeliveryQueue from "./DeliveryQueue.js"
 import * as ReachablePeers from "./ReachablePeers.js"
@@ -88,7 +89,7 @@ export interface Options {
 export const make = (options: Options): Effect.Effect<Hub, never, Scope.Scope> =>
   Effect.gen(function*() {
     const deliveries = yield* DeliveryQueue.make
-    const random = new Utils.PCGRandom(options.seed)
+    const random = SeededRandom.make(String(options.seed))
     const receivers = new Map<string, Receiver>()
     const { areCompatible, enter } = makeIntroductions(receivers)
     const cuts = new Set<string>()
@@ -97,9 +98,9 @@ export const make = (options: Options): Effect.Effect<Hub, never, Scope.Scope> =
     const lastMillis = new Map<string, number>()
     let faults: Faults = { ...noFaults, ...options.faults }
 
-    const chance = (probability: number): boolean => random.number() < probability
+    const chance = (probability: number): boolean => random.nextDoubleUnsafe() < probability
     const between = (least: number, most: number): number =>
-      least + random.integer(most - least + 1)
+      least + Math.floor(random.nextDoubleUnsafe() * (most - least + 1))
 
     const cut = (from: string, to: string): void => void cuts.add(link(from, to))
     const isCut = (from: string, to: string): boolean =>

@@ -361,7 +361,7 @@ export class SimNetwork {
     receiver: Receiver,
     introduction: Introduction
   ): Effect.Effect<void, never, Scope.Scope> {
-    return Effect.gen(this, function*() {
+    return Effect.gen({ self: this }, function*() {
       const fork = yield* FiberSet.makeRuntime()
       const meet: Endpoint["meet"] = (other, folder, processes, decided) =>
         void fork(Effect.match(knownPeers.admit(other, folder, processes), {

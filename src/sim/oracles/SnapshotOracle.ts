@@ -52,13 +52,13 @@ export class SnapshotOracle {
         return snapshots.store(snapshot, offset, bytes)
       },
       save: (id, configuration, parts) =>
-        Effect.tap(snapshots.save(id, configuration, parts), (snapshot) => {
+        Effect.tap(snapshots.save(id, configuration, parts), (snapshot) => Effect.sync(() => {
           durable.add(SnapshotFiles.fileOf(snapshot))
-        }),
+        })),
       finish: (snapshot) =>
-        Effect.tap(snapshots.finish(snapshot), () => {
+        Effect.tap(snapshots.finish(snapshot), () => Effect.sync(() => {
           durable.add(SnapshotFiles.fileOf(snapshot))
-        })
+        }))
     }
   }
 

@@ -66,10 +66,10 @@ export class StorageOracle {
       votePromise: service.votePromise,
       hasRejoined: Effect.suspend(() => {
         durable.rejoins()
-        return Effect.tap(service.hasRejoined, () => {
+        return Effect.tap(service.hasRejoined, () => Effect.sync(() => {
           durable.mayLackEntries = false
           this.#world.marks.hit("node rejoined after a power cut")
-        })
+        }))
       }),
       snapshots: this.#snapshots.watch(node, service, onStep),
       persist: (writes, done) => {

@@ -23,7 +23,7 @@ export const make = ({ timeline }: World, host: Host, dice: Dice): EventLoop["Se
   const leaps = dice.oneOf(LEAPS_PER_MILLE)
   const iterationMicros = dice.oneOf(ITERATION_MICROS)
   let leapedMillis = 0
-  const soon = (work: () => void): void => scheduler.scheduleTask(work, 0)
+  const soon = (work: () => void): void => scheduler.scheduleTask(work)
   const after = (micros: number, work: () => void) =>
     timeline.after(micros, number, "event loop of the server", () => soon(work))
   const later = (work: () => void): void => void after(dice.between(1, iterationMicros), work)
@@ -31,7 +31,7 @@ export const make = ({ timeline }: World, host: Host, dice: Dice): EventLoop["Se
     nowMillis: clock.currentTimeMillisUnsafe,
     monotonicMillis: () => {
       if (dice.chance(leaps)) leapedMillis += dice.between(1, LONGEST_LEAP_MILLIS)
-      return Number(clock.currentTimeNanosUnsafe()) / 1e6 + leapedMillis
+      return Number(clock.monotonicTimeNanosUnsafe()) / 1e6 + leapedMillis
     },
     soon,
     afterIo: later,

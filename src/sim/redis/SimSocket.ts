@@ -147,7 +147,7 @@ export class SimSocket implements Socket {
   }
 
   #soon(work: () => void): void {
-    this.#parts.scheduler.scheduleTask(work, 0)
+    this.#parts.scheduler.scheduleTask(work)
   }
 
   #cut(text: string): ReadonlyArray<string> {

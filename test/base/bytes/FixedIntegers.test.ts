@@ -1,7 +1,7 @@
 import { assert, describe } from "@effect/vitest"
 import * as fc from "fast-check"
-import { itHolds } from "../../Properties.js"
 import * as FixedIntegers from "../../../src/base/bytes/FixedIntegers.js"
+import { itHolds } from "../../Properties.js"
 
 const place = fc.nat(3)
 

@@ -69,7 +69,9 @@ describe("a worker lane", () => {
   it.live("in a thread is stopped when its scope closes, even if it is busy", () =>
     Effect.gen(function*() {
       const busy = SimPool.inThread(settings, script("while (true) {}"))
-      const fiber = yield* Effect.forkChild(Effect.scoped(Effect.flatMap(busy, ({ run }) => run(1))))
+      const fiber = yield* Effect.forkChild(
+        Effect.scoped(Effect.flatMap(busy, ({ run }) => run(1)))
+      )
       yield* Effect.sleep("50 millis")
       const exit = yield* Fiber.interrupt(fiber)
       assert.strictEqual(exit._tag, "Failure")

@@ -8,8 +8,8 @@ import * as Levels from "../../../src/contract/Levels.js"
 import * as Footer from "../../../src/kv/rdb/Footer.js"
 import { Output } from "../../../src/kv/rdb/Output.js"
 import { writeCompressed } from "../../../src/kv/rdb/ValueWriter.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
 import { itHolds } from "../../Properties.js"
+import { ScriptReplica } from "../scripts/ScriptReplica.js"
 
 const compressed = ({ store }: ScriptReplica): string => {
   const output = new Output()

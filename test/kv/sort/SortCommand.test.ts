@@ -11,8 +11,8 @@ import { denialOf } from "../../../src/kv/acl/Denials.js"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import * as CommandTable from "../../../src/kv/CommandTable.js"
 import * as Limits from "../../../src/kv/Limits.js"
-import { last, Replica, shown } from "../types/Replica.js"
 import { itHolds } from "../../Properties.js"
+import { last, Replica, shown } from "../types/Replica.js"
 
 const wordsOf = (line: string): Command.Words => Command.words(...line.split(" "))
 

@@ -14,8 +14,8 @@ import * as Expiry from "../../../src/kv/store/Expiry.js"
 import * as Store from "../../../src/kv/store/Store.js"
 import * as StoreDigest from "../../../src/kv/store/StoreDigest.js"
 import type { Value } from "../../../src/kv/values/Value.js"
-import { command } from "../arbitraries.js"
 import { itHolds } from "../../Properties.js"
+import { command } from "../arbitraries.js"
 
 const key = (name: string): Key.Key => name as Key.Key
 

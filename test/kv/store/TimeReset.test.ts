@@ -17,7 +17,7 @@ const leader = (voters: number, aheadMillis: number) => {
   const timeOf = (node: number) => START + world.elapsed + world.errors[node]
   const clock = new ClusterClock("n1", {
     currentTimeMillisUnsafe: () => timeOf(0),
-    currentTimeNanosUnsafe: () => BigInt(world.elapsed) * 1_000_000n
+    monotonicTimeNanosUnsafe: () => BigInt(world.elapsed) * 1_000_000n
   } as never)
   clock.voters = world.errors.map((_, node) => `n${node + 1}`)
   const store = new Store()

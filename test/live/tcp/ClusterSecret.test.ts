@@ -80,7 +80,7 @@ describe("two nodes", () => {
         assert.include(lines[0], ofDialler)
         assert.include(lines[1], ofListener)
         for (const line of lines) assert.include(line, "--cluster-secret-file")
-        assert.isTrue(yield* Queue.isEmpty(n2.introduced))
+        assert.strictEqual(yield* Queue.size(n2.introduced), 0)
       })
   )
 })

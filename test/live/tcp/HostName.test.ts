@@ -110,7 +110,9 @@ describe("a node whose resolver is slow", () => {
   it.effect("looks for a twin for one dial timeout, even if the resolver is silent", () =>
     Effect.gen(function*() {
       const questions = yield* resolver
-      const finding = yield* Effect.forkChild(TcpProbe.findsTwin(RawPeer.options("n1"), "old.test:1"))
+      const finding = yield* Effect.forkChild(
+        TcpProbe.findsTwin(RawPeer.options("n1"), "old.test:1")
+      )
       yield* Queue.take(questions)
       yield* TestClock.adjust(TcpLink.DIAL_LIMIT_MILLIS)
       assert.isFalse(yield* Fiber.join(finding))

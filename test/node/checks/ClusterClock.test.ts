@@ -8,7 +8,7 @@ const make = (offsets: ReadonlyArray<number>, { roundTrip = 0, voters = 3 } = {}
   const world = { now: 10 * DAY, error: 0 }
   const time = new ClusterClock("n1", {
     currentTimeMillisUnsafe: () => world.now + world.error,
-    currentTimeNanosUnsafe: () => BigInt(world.now) * 1_000_000n
+    monotonicTimeNanosUnsafe: () => BigInt(world.now) * 1_000_000n
   } as never)
   time.voters = Array.from({ length: voters }, (_, at) => `n${at + 1}`)
   const hear = (offset: number, at: number) =>

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
 import * as Digester from "../../../src/node/checks/Digester.js"
+import { realClock } from "../../Clocks.js"
 
 /** What happens during a digest whose steps take so many milliseconds. It replaces another one. */
 const eventsOf = (stepMillis: Array<number>, isBehind: boolean) => {
@@ -13,8 +14,8 @@ const eventsOf = (stepMillis: Array<number>, isBehind: boolean) => {
     }
     return digest
   }
-  const clock = Object.assign(Clock.make(), {
-    currentTimeNanosUnsafe: () => BigInt(nanos),
+  const clock = realClock({
+    monotonicTimeNanosUnsafe: () => BigInt(nanos),
     sleep: (time: Duration.Duration) =>
       Effect.sync(() => void events.push(`rest ${Duration.toMillis(time)}`))
   })

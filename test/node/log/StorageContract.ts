@@ -92,7 +92,7 @@ export const contract = (name: string, place: Place): void => {
     using(open({ ...options, ...given }), (storage) => Effect.succeed(storage.recovered))
 
   const refused = (open: Open, given: Partial<Options>) =>
-    Effect.orDieWith(Effect.flip(reopened(open, given)), () => "it was not refused")
+    Effect.catch(Effect.flip(reopened(open, given)), () => Effect.die("it was not refused"))
 
   const state = ({ entries, hardState }: Recovered) => ({ entries, hardState })
 

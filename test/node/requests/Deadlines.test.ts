@@ -27,9 +27,9 @@ describe("if its peers fall silent, and all its other timers are long, a node", 
         for (const id of cluster.ids) {
           const fiber = yield* Effect.forkChild(request(cluster, id))
           yield* TestClock.adjust(480)
-          assert.isNull(fiber.pollUnsafe())
+          assert.isUndefined(fiber.pollUnsafe())
           yield* TestClock.adjust(50)
-          assert.isNotNull(fiber.pollUnsafe())
+          assert.isDefined(fiber.pollUnsafe())
         }
       }))
   }

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import { itHolds } from "../../Properties.js"
 import { Pipeline } from "../../../src/node/requests/Pipeline.js"
+import { itHolds } from "../../Properties.js"
 
 interface Request {
   readonly isRead: boolean

@@ -6,7 +6,7 @@ import { connect, PASSWORD, serve } from "./Guarded.js"
 it.live("refused logins are logged once for each user, without any secret", () =>
   Effect.gen(function*() {
     const lines: Array<string> = []
-    const logger = Logger.map(Logger.logfmtLogger, (line) => void lines.push(line))
+    const logger = Logger.map(Logger.formatLogFmt, (line) => void lines.push(line))
     const { where } = yield* serve({ ann: "", bob: "off" }).pipe(
       Effect.provide(Logger.layer([logger]))
     )

@@ -13,9 +13,12 @@ const repliesTo = (lines: string, isSynced?: (writes: number) => boolean) =>
       const writes = node.calls.length
       return { isSyncedHere: () => isSynced(writes), others: 2 }
     })
-    const layer = Layer.map(
+    const layer = Layer.flatMap(
       node.layer,
-      (services) => Context.add(services, Node, { ...Context.get(services, Node), syncedCopies })
+      (services) =>
+        Layer.succeedContext(
+          Context.add(services, Node, { ...Context.get(services, Node), syncedCopies })
+        )
     )
     const client = yield* (yield* serve({}, Object.assign(node, { layer }))).connect
     client.send(`${lines}; QUIT; `.replaceAll("; ", "\r\n"))

@@ -117,7 +117,7 @@ describe("a server that closes", () => {
       yield* called(1)
       const closing = yield* stop
       yield* TestClock.adjust(Closing.CLOSING_MILLIS - 1)
-      expect(closing.pollUnsafe()).not.toBeNull()
+      expect(closing.pollUnsafe()).toBeDefined()
       expect(yield* Effect.promise(() => client.ended())).toMatch(/^-UNKNOWN/)
     }))
 

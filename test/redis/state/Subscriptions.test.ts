@@ -6,8 +6,8 @@ import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
 import * as Subscriptions from "../../../src/redis/state/Subscriptions.js"
 import type { WriteReply } from "../../../src/wire/RespReply.js"
 import * as RespReply from "../../../src/wire/RespReply.js"
-import { textOf } from "../../wire/ReplyText.js"
 import { itHolds } from "../../Properties.js"
+import { textOf } from "../../wire/ReplyText.js"
 
 /** A client that has only subscriptions and received messages. */
 const listener = (id: number) => {

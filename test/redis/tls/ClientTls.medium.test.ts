@@ -1,6 +1,6 @@
 /** Which clients a server with TLS serves, and what the others are told (live/RedisClient.ts). */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, TestServices } from "effect"
+import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { readFileSync } from "node:fs"
 import * as Tls from "node:tls"
@@ -120,7 +120,7 @@ describe.runIf(Certificates.hasOpenssl)("a client with TLS", () => {
 
   it.effect("suggests redis:// if the server does not answer the handshake", () =>
     Effect.gen(function*() {
-      const { where } = yield* TestServices.provideLive(serve())
+      const { where } = yield* TestClock.withLive(serve())
       const time = Effect.forever(TestClock.adjust(RedisClient.REPLY_LIMIT_MILLIS))
       const message = yield* Effect.race(ping(where, {}), time)
       assert.match(message, /waited 10 s.* write the address as redis:/)

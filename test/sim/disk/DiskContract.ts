@@ -20,7 +20,7 @@ export const contract = (name: string, source: DiskSource): void => {
   const fails = (reason: DiskError["reason"], run: Effect.Effect<unknown, DiskError, Disk>) =>
     run.pipe(
       Effect.flip,
-      Effect.orDieWith(() => "it did not fail"),
+      Effect.catch(() => Effect.die("it did not fail")),
       Effect.map((error) => assert.strictEqual(error.reason, reason))
     )
 

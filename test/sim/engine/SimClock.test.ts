@@ -11,7 +11,7 @@ const clockOf = (world: World, skewMillis = 0, driftPartsPerMillion = 0): SimClo
 const NEW_YEAR_MILLIS = Date.parse("2026-01-01T00:00:00Z")
 
 const monotonicMicros = (clock: SimClock): number =>
-  Number(clock.service.currentTimeNanosUnsafe() / 1_000n)
+  Number(clock.service.monotonicTimeNanosUnsafe() / 1_000n)
 
 const drift = fc.integer({ min: -100_000, max: 100_000 })
 
@@ -22,7 +22,7 @@ describe("a simulated clock", () => {
   it("begins in January 2026, so that times are large numbers", () => {
     const clock = clockOf(Scenarios.world())
     assert.strictEqual(clock.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS)
-    assert.strictEqual(clock.service.currentTimeNanosUnsafe(), 0n)
+    assert.strictEqual(clock.service.monotonicTimeNanosUnsafe(), 0n)
   })
 
   it("returns simulated time in milliseconds and nanoseconds", () => {
@@ -30,7 +30,7 @@ describe("a simulated clock", () => {
     const clock = clockOf(world)
     Scenarios.advanceTo(world, 1_234_567)
     assert.strictEqual(clock.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 1_234)
-    assert.strictEqual(clock.service.currentTimeNanosUnsafe(), 1_234_567_000n)
+    assert.strictEqual(clock.service.monotonicTimeNanosUnsafe(), 1_234_567_000n)
     const both = Effect.all([clock.service.currentTimeMillis, clock.service.currentTimeNanos])
     assert.deepStrictEqual(Scenarios.value(world, both), [NEW_YEAR_MILLIS + 1_234, 1_234_567_000n])
   })
@@ -41,16 +41,16 @@ describe("a simulated clock", () => {
     Scenarios.advanceTo(world, 5_000)
     assert.strictEqual(late.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS - 6_995)
     assert.strictEqual(early.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 7_005)
-    assert.strictEqual(late.service.currentTimeNanosUnsafe(), 5_000_000n)
-    assert.strictEqual(early.service.currentTimeNanosUnsafe(), 5_000_000n)
+    assert.strictEqual(late.service.monotonicTimeNanosUnsafe(), 5_000_000n)
+    assert.strictEqual(early.service.monotonicTimeNanosUnsafe(), 5_000_000n)
   })
 
   it("applies its drift to both clocks", () => {
     const world = Scenarios.world()
     const [fast, slow] = [clockOf(world, 0, 100_000), clockOf(world, 0, -100_000)]
     Scenarios.advanceTo(world, 1_000_000)
-    assert.strictEqual(fast.service.currentTimeNanosUnsafe(), 1_100_000_000n)
-    assert.strictEqual(slow.service.currentTimeNanosUnsafe(), 900_000_000n)
+    assert.strictEqual(fast.service.monotonicTimeNanosUnsafe(), 1_100_000_000n)
+    assert.strictEqual(slow.service.monotonicTimeNanosUnsafe(), 900_000_000n)
     assert.strictEqual(fast.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 1_100)
     assert.strictEqual(slow.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 900)
   })
@@ -76,7 +76,7 @@ describe("a simulated clock", () => {
     clock.jump(-60_000)
     clock.jump(1_000)
     assert.strictEqual(clock.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 13 - 59_000)
-    assert.strictEqual(clock.service.currentTimeNanosUnsafe(), 3_000_000n)
+    assert.strictEqual(clock.service.monotonicTimeNanosUnsafe(), 3_000_000n)
   })
 })
 
@@ -87,7 +87,10 @@ describe("a sleeping fiber", () => {
       const clock = clockOf(world, 0, parts)
       Scenarios.advanceTo(world, atMicros)
       const before = monotonicMicros(clock)
-      Scenarios.value(world, Effect.sleep(millis).pipe(Effect.provideService(Clock.Clock, clock.service)))
+      Scenarios.value(
+        world,
+        Effect.sleep(millis).pipe(Effect.provideService(Clock.Clock, clock.service))
+      )
       const slept = monotonicMicros(clock) - before
       assert.isAtLeast(slept, 1_000 * millis)
       assert.isAtMost(slept, 1_000 * millis + 4)

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Runtime } from "effect"
+import { Effect } from "effect"
 import * as Chooser from "../../../src/sim/engine/Chooser.js"
 import { ReadyTasks, SimScheduler } from "../../../src/sim/engine/SimScheduler.js"
 
@@ -10,8 +10,7 @@ const make = (strategy = Chooser.fifo) => {
   return { tasks, scheduler: new SimScheduler("n1", tasks) }
 }
 
-const fork = <A>(scheduler: SimScheduler, effect: Effect.Effect<A>) =>
-  Effect.runForkWith(Runtime.defaultRuntime)(effect, { scheduler, immediate: false })
+const fork = <A>(scheduler: SimScheduler, effect: Effect.Effect<A>) => scheduler.fork(effect)
 
 const nothing = (): void => {}
 
@@ -115,7 +114,7 @@ describe("a simulated scheduler", () => {
   it("throws if fibers wake each other endlessly", () => {
     const { scheduler, tasks } = make()
     const isAtRest = tasks.run(() => {
-      const again = (): void => scheduler.scheduleTask(again, 0)
+      const again = (): void => scheduler.scheduleTask(again)
       again()
     })
     assert.isFalse(isAtRest)
@@ -127,6 +126,6 @@ describe("a simulated scheduler", () => {
       tasks.run(() => {
         throw new Error("defect")
       }), /defect/)
-    assert.throws(() => scheduler.scheduleTask(nothing, 0), /outside the simulation/)
+    assert.throws(() => scheduler.scheduleTask(nothing), /outside the simulation/)
   })
 })

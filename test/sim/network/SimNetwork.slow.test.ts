@@ -71,10 +71,10 @@ const addresses = { n1: "", n2: "", n3: "" }
 /** Runs all due events after each action. */
 const advancing = (world: World, network: SimNetwork, node: number): Layer.Layer<Network> => {
   const memory = storage(`00000000000000f${node}`, FakeKnownPeers.make(nodeId(node)))
-  return Layer.map(Layer.provide(network.layer(node), memory), (context) => {
+  return Layer.flatMap(Layer.provide(network.layer(node), memory), (context) => {
     const { disconnect, run, send, setPeers } = Context.get(context, Network)
     const soon = (): void => queueMicrotask(() => Scenarios.settle(world))
-    return Context.make(Network, {
+    return Layer.succeed(Network, {
       run: (receiver, self) =>
         Effect.andThen(Effect.addFinalizer(() => Effect.sync(soon)), run(receiver, self)),
       setPeers,

@@ -10,9 +10,9 @@ import * as Layout from "../../../../../src/kv/memory/Layout.js"
 import * as Expiry from "../../../../../src/kv/store/Expiry.js"
 import type { Hash } from "../../../../../src/kv/types/hash/Hash.js"
 import { runs } from "../../../../Long.js"
+import { itHolds } from "../../../../Properties.js"
 import type { Shown, Step } from "../../Replica.js"
 import { last, Replica } from "../../Replica.js"
-import { itHolds } from "../../../../Properties.js"
 
 /** A time in seconds and in milliseconds. */
 const NOW = 1_000_000
