@@ -10,6 +10,8 @@ import type { Invalid } from "./CacheError.js"
 import type { DurationInput } from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import * as ClientLayer from "./ClientLayer.js"
+import * as Closing from "./Closing.js"
+import * as Requests from "./Requests.js"
 
 export { cached, invalidateTags } from "./cached/Cached.js"
 export type { CachedOptions, LoadingCache } from "./cached/Cached.js"
@@ -84,7 +86,9 @@ export const layerClient = (
 ): Layer.Layer<RaftCache, Invalid | RedisClientError> =>
   Layer.suspend(() => {
     const options = typeof given === "string" || Redacted.isRedacted(given) ? { at: given } : given
-    return ClientLayer.of(check(ClientTable.client, options, "RaftCache.layerClient"))
+    const client = ClientLayer.of(check(ClientTable.client, options, "RaftCache.layerClient"))
+    const draining = Effect.acquireRelease(Requests.ofService, Closing.drain)
+    return Layer.provideMerge(Layer.effectDiscard(draining), client)
   })
 
 /**

@@ -8,14 +8,12 @@ import { Exit } from "effect"
 import type { Call } from "../access/loading/Ports.js"
 import type { Track } from "../api/Stores.js"
 import * as CacheError from "../cache/CacheError.js"
+import { MARGIN_MILLIS } from "../cache/Closing.js"
 import type { Requests } from "../cache/Requests.js"
 import { CLOSED } from "../connect/client/Session.js"
 import * as AsyncContext from "../live/AsyncContext.js"
 import * as Loads from "./Loads.js"
 import { RaftCacheError } from "./RaftCacheError.js"
-
-/** Lets a call fail by its own timeout, which also cancels its request. */
-const MARGIN_MILLIS = 200
 
 /** A `loading` call may wait for a function of the application, which may wait for `close`. */
 export type Kind = "plain" | "loading"

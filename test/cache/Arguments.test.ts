@@ -1,14 +1,18 @@
 /** Mistakes that only the API for Effect allows. test/entrances/Calls.ts has those of all APIs. */
 import { assert, layer } from "@effect/vitest"
-import { Cause, Duration, Effect, Option, TestClock } from "effect"
+import { Cause, Duration, Effect, Option } from "effect"
+import { TestClock } from "effect/testing"
 import { Messages, RaftCache } from "../../src/index.js"
 
 /** The error or defect of an effect, as text. */
 const problemOf = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
-  Effect.map(Effect.cause(effect), (cause) => String(Cause.squash(cause)))
+  Effect.matchCause(effect, {
+    onFailure: (cause) => String(Cause.squash(cause)),
+    onSuccess: () => ""
+  })
 
 layer(RaftCache.layerMemory)("a call", (it) => {
-  it.scoped("is refused at once if it would do something else than it says", () =>
+  it.effect("is refused at once if it would do something else than it says", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       const setMany = RaftCache.setMany as (...given: Array<unknown>) => Effect.Effect<unknown>
@@ -34,7 +38,7 @@ layer(RaftCache.layerMemory)("a call", (it) => {
   it.effect("with an iterator does the same each time it is run", () =>
     Effect.gen(function*() {
       const entries = new Map([["b", "1"], ["c", "2"]])
-      const both = Effect.zipRight(
+      const both = Effect.andThen(
         RaftCache.setMany(entries.entries()),
         RaftCache.deleteMany(entries.keys())
       )
@@ -43,7 +47,7 @@ layer(RaftCache.layerMemory)("a call", (it) => {
 
   it.effect("of getOrSet with an infinite staleFor computes again only after its ttl", () =>
     Effect.gen(function*() {
-      const get = (key: string, ttl: Duration.DurationInput, next: string) =>
+      const get = (key: string, ttl: Duration.Input, next: string) =>
         RaftCache.getOrSet(key, Effect.succeed(next), { ttl, staleFor: Infinity })
       const both = (next: string) =>
         Effect.all([get("hourly", "1 hour", next), get("once", Infinity, next)])

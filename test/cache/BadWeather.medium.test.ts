@@ -1,6 +1,6 @@
 /** `cached` and `getOrSet` with a bad source, a bad value or no cluster, in simulated time. */
 import { describe, expect, it } from "@effect/vitest"
-import { Array, Duration, Effect, Logger, LogLevel, Metric, Option, Schema } from "effect"
+import { Array, Duration, Effect, Logger, Metric, Option, Schema } from "effect"
 import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
@@ -15,14 +15,14 @@ const scenario = (
   it(`${name}`, () => {
     const warnings: Array<string> = []
     const logger = Logger.make(({ logLevel, message }) => {
-      if (logLevel === LogLevel.Warning && `${message}`.startsWith("the value")) {
+      if (logLevel === "Warn" && `${message}`.startsWith("the value")) {
         warnings.push(`${message}`)
       }
     })
     const started = Effect.andThen(on("c1", RaftCache.deleteMany(["a"])), () => test(warnings))
     return ClusterTest.run(
       { clients: 1 },
-      Effect.provide(started, Logger.replace(Logger.defaultLogger, logger))
+      Effect.provide(started, Logger.layer([logger]))
     )
   })
 
@@ -59,8 +59,8 @@ describe("cached", () => {
       Effect.gen(function*() {
         const after = (millis: number) =>
           RaftCache.cached({ prefix: "p:", ttl: "1h", load: () => Effect.sleep(millis) }).get(1)
-        yield* Effect.fork(on("n1", after(60_000)))
-        yield* Effect.fork(Effect.delay(ClusterTest.partition("c1"), 300))
+        yield* Effect.forkChild(on("n1", after(60_000)))
+        yield* Effect.forkChild(Effect.delay(ClusterTest.partition("c1"), 300))
         expect(yield* millisOf(Effect.delay(on("c1", after(0)), 100))).toBeLessThan(1_500)
       })
   )
@@ -95,7 +95,7 @@ describe("cached", () => {
           expect((yield* Effect.flip(on(process, strict.get(1))))._tag).toBe("Unavailable")
           expect(yield* millisOf(on(process, get(1)))).toBeLessThan(110)
           expect(warnings).toEqual([expect.stringMatching(/"p:1" is loaded without caching/)])
-          yield* Effect.zipRight(ClusterTest.heal, Effect.sleep("6 seconds"))
+          yield* Effect.andThen(ClusterTest.heal, Effect.sleep("6 seconds"))
           expect(yield* on(process, get(1))).toBe(1)
         })
     )
@@ -139,7 +139,7 @@ describe("cached", () => {
             maxWait: "1s",
             load: () => results.shift()!
           })
-          yield* Effect.fork(on("n1", get(1)))
+          yield* Effect.forkChild(on("n1", get(1)))
           expect(yield* Effect.timeout(Effect.delay(on(process, get(1)), 100), 1_300)).toBe(2)
           expect(yield* on("n2", get(1))).toBe(2)
         })
@@ -165,7 +165,7 @@ describe("cached", () => {
           ttl: "1h",
           load: () => Effect.sleep(4_000)
         })
-        yield* Effect.fork(Effect.delay(ClusterTest.partition("c1"), 100))
+        yield* Effect.forkChild(Effect.delay(ClusterTest.partition("c1"), 100))
         yield* on("c1", get(1))
         expect(warnings).toEqual([expect.stringMatching(/not stored.*did not reach the cluster/)])
       })
@@ -194,12 +194,12 @@ describe("cached", () => {
         yield* on("n1", RaftCache.cached({ ...options, load: numbered().load }).get(1))
         const onError = (error: unknown) => Effect.sync(() => errors.push(error))
         const { get } = RaftCache.cached({ ...options, load: () => Effect.fail("down"), onError })
-        expect(yield* on("c1", Effect.repeatN(Effect.delay(get(1), 50), 30))).toBe(1)
+        expect(yield* on("c1", Effect.repeat(Effect.delay(get(1), 50), { times: 30 }))).toBe(1)
         expect(errors).toEqual(["down", "down"])
-        const pair = (yield* Metric.snapshot).find(({ metricKey: { name, tags } }) =>
-          name === "raftcache_cached_load_errors_total" && tags[0]!.value === "rates:"
+        const metric = (yield* Metric.snapshot).find(({ attributes, id }) =>
+          id === "raftcache_cached_load_errors_total" && attributes?.["prefix"] === "rates:"
         )
-        expect(pair?.metricState).toMatchObject({ count: 2 })
+        expect(metric?.state).toMatchObject({ count: 2 })
       })
   )
 })
@@ -207,7 +207,7 @@ describe("cached", () => {
 describe("getOrSet", () => {
   const { getOrSet } = RaftCache
   const forty = <A, E>(call: Effect.Effect<A, E, RaftCache.RaftCache>) =>
-    on("c1", Effect.all(Effect.replicate(Effect.either(call), 40), atOnce))
+    on("c1", Effect.all(Effect.replicate(Effect.result(call), 40), atOnce))
 
   scenario("does not let callers fail one after the other", () =>
     Effect.gen(function*() {
@@ -221,8 +221,8 @@ describe("getOrSet", () => {
     () =>
       Effect.gen(function*() {
         const slow = Effect.delay(Effect.succeed("1"), "1 hour")
-        yield* Effect.fork(on("n1", getOrSet("a", slow, { ttl: "1m" })))
-        yield* Effect.fork(Effect.delay(ClusterTest.partition("c1"), 500))
+        yield* Effect.forkChild(on("n1", getOrSet("a", slow, { ttl: "1m" })))
+        yield* Effect.forkChild(Effect.delay(ClusterTest.partition("c1"), 500))
         const calls = forty(getOrSet("a", slow, { ttl: "1m", maxWait: "1s" }))
         expect(yield* millisOf(Effect.delay(calls, 100))).toBeLessThan(12_000)
       })
@@ -272,9 +272,9 @@ describe("getOrSet", () => {
         const thrice = (make: Effect.Effect<string, string>) =>
           on(
             "c1",
-            Effect.repeatN(
+            Effect.repeat(
               Effect.delay(getOrSet("a", make, { ttl: () => 200, staleFor: "1h" }), 100),
-              2
+              { times: 2 }
             )
           )
         expect(yield* thrice(Effect.fail("expired"))).toBe("old")

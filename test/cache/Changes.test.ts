@@ -1,5 +1,6 @@
 import { assert, describe, it, layer } from "@effect/vitest"
-import { Chunk, Duration, Effect, Layer, Schema, Stream, TestClock } from "effect"
+import { Duration, Effect, Layer, Schema, Stream } from "effect"
+import { TestClock } from "effect/testing"
 import { join } from "node:path"
 import * as Keys from "../../src/cache/Keys.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
@@ -31,7 +32,7 @@ const follow = <A, E, R>(stream: Stream.Stream<Keys.Change<A>, E, R>) =>
     Effect.gen(function*() {
       const found: Array<string> = []
       while (found.at(-1) !== "Synced") {
-        found.push(...Chunk.toReadonlyArray(yield* pull).map(describeOne))
+        found.push(...(yield* pull).map(describeOne))
       }
       return found
     }))
@@ -44,7 +45,7 @@ const positionOf = (stream: ReturnType<typeof Keys.changes>) =>
   )
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("the changes of keys", (it) => {
-  it.scoped("leave out other types, and report a string that one replaces as removed", () =>
+  it.effect("leave out other types, and report a string that one replaces as removed", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       yield* cache.set("typed:string", "1")
@@ -57,7 +58,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the changes of keys
       assert.deepStrictEqual(yield* next, ["typed:string Deleted", "Synced"])
     }))
 
-  it.scoped("with a prefix are delivered as they are made", () =>
+  it.effect("with a prefix are delivered as they are made", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       yield* cache.set("é:1", "old")
@@ -69,7 +70,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the changes of keys
       assert.deepStrictEqual(yield* next, ["é:1 Deleted", "Synced"])
     }))
 
-  it.scoped("can begin with all keys, and continue from any position", () =>
+  it.effect("can begin with all keys, and continue from any position", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       yield* cache.set("a:1", "one")
@@ -88,7 +89,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the changes of keys
       assert.strictEqual(error._tag, "Invalid")
     }))
 
-  it.scoped("of a collection have its values, and fail at one that it cannot read", () =>
+  it.effect("of a collection have its values, and fail at one that it cannot read", () =>
     Effect.gen(function*() {
       const User = Schema.Struct({ since: Schema.DateFromString })
       const users = RaftCache.collection(User, { prefix: "user:" })
@@ -107,7 +108,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("the changes of keys
 })
 
 layer(RaftCache.layerMemory)("under the clock of a test", (it) => {
-  it.scoped("a key is removed when it expires", () =>
+  it.effect("a key is removed when it expires", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       const next = yield* follow(Keys.changes(""))
@@ -120,7 +121,7 @@ layer(RaftCache.layerMemory)("under the clock of a test", (it) => {
 })
 
 describe("a position", () => {
-  it.scopedLive(
+  it.live(
     "is valid after a restart, and not in a recovered cluster",
     () =>
       Effect.gen(function*() {
@@ -162,7 +163,7 @@ describe("a position", () => {
   )
 })
 
-it.scopedLive("a stream has no old changes if it begins before a restarted leader commits", () =>
+it.live("a stream has no old changes if it begins before a restarted leader commits", () =>
   Effect.gen(function*() {
     const options = {
       id: "n1",
@@ -172,7 +173,7 @@ it.scopedLive("a stream has no old changes if it begins before a restarted leade
     yield* Effect.provide(RaftCache.setMany([["old", ""]]), RaftCache.layer(options))
     yield* Effect.gen(function*() {
       const { status } = yield* RaftCache.RaftCache
-      yield* Effect.repeat(Effect.zipRight(Effect.sleep(0), status), {
+      yield* Effect.repeat(Effect.andThen(Effect.sleep(0), status), {
         until: ({ role }) => role === "Leader"
       })
       assert.deepStrictEqual(yield* Effect.flatten(follow(Keys.changes(""))), ["Synced"])

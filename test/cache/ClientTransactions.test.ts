@@ -1,6 +1,6 @@
 /** How the function of a transaction runs where there is no replica, and keys must be fetched. */
 import { assert, layer } from "@effect/vitest"
-import { Effect, Either, Option } from "effect"
+import { Effect, Option, Result } from "effect"
 import * as CacheService from "../../src/cache/CacheService.js"
 import * as Requests from "../../src/cache/Requests.js"
 import { RaftCache } from "../../src/index.js"
@@ -20,20 +20,20 @@ const withoutReplica = <A, E>(
     const fetches: Array<string> = []
     const read: Requests.Requests["read"] = (query, ...rest) => {
       if (query._tag === "Fetch") fetches.push(query.keys.join())
-      return Effect.zipLeft(requests.read(query, ...rest), Effect.orDie(between(cache)))
+      return Effect.tap(requests.read(query, ...rest), Effect.orDie(between(cache)))
     }
     const client = { ...cache, [CacheService.node]: { ...requests, local: undefined, read } }
     return { result: yield* Effect.provideService(self, RaftCache.RaftCache, client), fetches }
   })
 
 const both = (tx: RaftCache.Transaction) =>
-  Either.right(["a", "b"].map((key) => Option.getOrThrow(tx.get(key))).join())
+  Result.succeed(["a", "b"].map((key) => Option.getOrThrow(tx.get(key))).join())
 
 layer(RaftCache.layerMemory)("a transaction without a replica", (it) => {
   it.effect("fetches all keys again for each new one, and so sees one moment", () =>
     Effect.gen(function*() {
       const change = (cache: RaftCache.Service) =>
-        Effect.zipRight(cache.increment("a"), cache.increment("b"))
+        Effect.andThen(cache.increment("a"), cache.increment("b"))
       assert.deepStrictEqual(yield* withoutReplica(RaftCache.transaction(both), change), {
         result: "2,2",
         fetches: ["a", "a,b"]
@@ -48,7 +48,7 @@ layer(RaftCache.layerMemory)("a transaction without a replica", (it) => {
 
   it.effect("fetches nothing if it only writes", () =>
     Effect.gen(function*() {
-      const writing = RaftCache.transaction((tx) => Either.right(tx.set("a", "2")))
+      const writing = RaftCache.transaction((tx) => Result.succeed(tx.set("a", "2")))
       assert.isEmpty((yield* withoutReplica(writing)).fetches)
       assert.deepStrictEqual(yield* RaftCache.getMany(["a"]), [Option.some("2")])
     }))
@@ -56,8 +56,8 @@ layer(RaftCache.layerMemory)("a transaction without a replica", (it) => {
   it.effect("drops a run that has caught the exception for a key that was not fetched", () =>
     Effect.gen(function*() {
       const catching = RaftCache.transaction((tx) => {
-        const value = Either.try(() => Option.getOrThrow(tx.get("a")))
-        if (Either.isLeft(value)) tx.set("b", "spoiled")
+        const value = Result.try(() => Option.getOrThrow(tx.get("a")))
+        if (Result.isFailure(value)) tx.set("b", "spoiled")
         return value
       })
       assert.strictEqual((yield* withoutReplica(catching)).result, "1")

@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Either, Option, Schema, Stream, TestClock } from "effect"
+import { Duration, Effect, Option, Result, Schema, SchemaTransformation, Stream } from "effect"
+import { TestClock } from "effect/testing"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 
 const Session = Schema.Struct({ account: Schema.String, since: Schema.DateFromString })
@@ -8,11 +9,13 @@ const ann = { account: "ann", since: new Date(0) }
 
 const Old = Schema.Struct({ name: Schema.String })
 const New = Schema.Struct({ first: Schema.String, last: Schema.String })
-const NewFromOld = Schema.transform(Old, Schema.typeSchema(New), {
-  strict: true,
-  decode: ({ name }) => ({ first: name.split(" ")[0]!, last: name.split(" ")[1]! }),
-  encode: ({ first, last }) => ({ name: `${first} ${last}` })
-})
+const NewFromOld = Old.pipe(Schema.decodeTo(
+  New,
+  SchemaTransformation.transform({
+    decode: ({ name }) => ({ first: name.split(" ")[0]!, last: name.split(" ")[1]! }),
+    encode: ({ first, last }) => ({ name: `${first} ${last}` })
+  })
+))
 
 const inMemory = Effect.provide(RaftCache.layerMemory)
 
@@ -43,7 +46,7 @@ describe("a collection", () => {
       assert.deepStrictEqual(yield* rename, Option.some({ ...ann, account: "bob" }))
       assert.deepStrictEqual(
         yield* RaftCache.ttl("session:1"),
-        Option.some(Duration.decode("5 minutes"))
+        Option.some(Duration.fromInputUnsafe("5 minutes"))
       )
     }).pipe(inMemory))
 
@@ -54,7 +57,7 @@ describe("a collection", () => {
       assert.deepStrictEqual(yield* notes.getAndTouch("1"), Option.some("a"))
       assert.deepStrictEqual(
         yield* RaftCache.ttl("note:1"),
-        Option.some(Duration.decode("5 minutes"))
+        Option.some(Duration.fromInputUnsafe("5 minutes"))
       )
     }).pipe(inMemory))
 
@@ -74,7 +77,7 @@ describe("a collection", () => {
   it.effect("takes part in transactions", () =>
     Effect.gen(function*() {
       yield* RaftCache.transaction((tx) =>
-        Either.gen(function*() {
+        Result.gen(function*() {
           const own = sessions.in(tx)
           yield* own.set("1", ann)
           yield* own.set("2", Option.getOrThrow(yield* own.get("1")))

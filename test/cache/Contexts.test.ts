@@ -1,15 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import {
-  Effect,
-  Either,
-  Layer,
-  Logger,
-  LogLevel,
-  ManagedRuntime,
-  Option,
-  Schema,
-  Stream
-} from "effect"
+import { Effect, Layer, ManagedRuntime, Option, References, Result, Schema, Stream } from "effect"
 import { afterAll } from "vitest"
 import { Keys, Lease, Messages, RaftCache, StateMachine } from "../../src/index.js"
 import { check, user } from "../entrances/Contexts.js"
@@ -26,7 +16,7 @@ const Counter = StateMachine.make({
   restore: ([count]) => count!
 })
 
-const quiet = Logger.minimumLogLevel(LogLevel.None)
+const quiet = Layer.succeed(References.MinimumLogLevel, "None")
 
 const runtime = ManagedRuntime.make(
   Layer.merge(RaftCache.layerMemory, StateMachine.layerMemory(Counter)).pipe(Layer.provide(quiet))
@@ -48,17 +38,17 @@ it("the fiber that builds a layer keeps its context", () =>
 
 describe("a fiber keeps its context", () => {
   it("after requests, and in the functions that it passes", async () => {
-    await user.run("opener", () => runtime.runtime())
+    await user.run("opener", () => runtime.context())
     await check(
       ["get", "set", "transaction", "retried", "make", "getOrSet"],
       (name, here) =>
         runtime.runPromise(Effect.gen(function*() {
           const cache = yield* RaftCache.RaftCache
-          yield* Effect.tap(cache.get(name), () => here("get"))
-          yield* Effect.tap(cache.set(name, "1"), () => here("set"))
+          yield* Effect.tap(cache.get(name), Effect.sync(() => here("get")))
+          yield* Effect.tap(cache.set(name, "1"), Effect.sync(() => here("set")))
           yield* RaftCache.transaction((tx) => {
             here("transaction")
-            return Either.right(
+            return Result.succeed(
               tx.set("shared", Option.getOrElse(tx.get("shared"), () => "") + name)
             )
           })
@@ -74,7 +64,7 @@ describe("a fiber keeps its context", () => {
     check(["held", "released"], (_, here) =>
       runtime.runPromise(
         Lease.hold("desk", () => Effect.sync(() => here("held"))).pipe(
-          Effect.tap(() => here("released"))
+          Effect.tap(Effect.sync(() => here("released")))
         )
       )))
 

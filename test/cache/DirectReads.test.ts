@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option, Runtime, Schema } from "effect"
+import { Effect, Option, Schema } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import { failing } from "../../src/testing/Failing.js"
+import { failing } from "../../src/testing/effect/ClusterTest.js"
 
 const numbers = RaftCache.collection(Schema.Number, { prefix: "n:" })
 
@@ -20,7 +20,7 @@ describe("a direct read of Effect 3", () => {
   it.effect("is synchronous", () =>
     Effect.gen(function*() {
       yield* numbers.getOrSet("1", Effect.succeed(1))
-      const runSync = Runtime.runSync(yield* Effect.runtime<RaftCache.RaftCache>())
+      const runSync = Effect.runSyncWith(yield* Effect.context<RaftCache.RaftCache>())
       assert.deepStrictEqual(
         runSync(stale(Effect.all(reads))),
         [Option.some("1"), [Option.some("1")], "1", Option.some(1), [Option.none()], 1]
@@ -30,7 +30,7 @@ describe("a direct read of Effect 3", () => {
   it.effect("fails if a test makes all requests fail", () =>
     Effect.gen(function*() {
       yield* numbers.getOrSet("1", Effect.succeed(1))
-      const outcomes = yield* failing("Unavailable")(stale(Effect.all(reads, { mode: "either" })))
-      assert.deepStrictEqual(outcomes.map(({ _tag }) => _tag), reads.map(() => "Left"))
+      const outcomes = yield* failing("Unavailable")(stale(Effect.all(reads, { mode: "result" })))
+      assert.deepStrictEqual(outcomes.map(({ _tag }) => _tag), reads.map(() => "Failure"))
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 })

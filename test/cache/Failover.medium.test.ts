@@ -1,16 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import {
-  Chunk,
-  Context,
-  Effect,
-  Either,
-  Fiber,
-  Layer,
-  Logger,
-  LogLevel,
-  Option,
-  Stream
-} from "effect"
+import { Context, Effect, Fiber, Latch, Layer, Option, References, Result, Stream } from "effect"
 import { join } from "node:path"
 import * as Keys from "../../src/cache/Keys.js"
 import * as Messages from "../../src/cache/Messages.js"
@@ -41,11 +30,11 @@ const move = (from: string, to: string) =>
     const balance = (name: string) => Number(Option.getOrThrow(tx.get(name)))
     tx.set(from, String(balance(from) - 1))
     tx.set(to, String(balance(to) + 1))
-    return Either.void
+    return Result.void
   })
 
 describe("the embedded API on three nodes", () => {
-  it.scopedLive(
+  it.live(
     "goes on when the leader is cut off, and loses or repeats nothing",
     () =>
       Effect.gen(function*() {
@@ -61,7 +50,6 @@ describe("the embedded API on three nodes", () => {
           Keys.changes("", { after }).pipe(
             Stream.takeUntil(({ _tag }) => _tag === "Synced"),
             Stream.runCollect,
-            Effect.map(Chunk.toReadonlyArray),
             on(cache)
           )
         const synced = (yield* changesOn(others[0]!, 0)).at(-1)
@@ -87,7 +75,7 @@ describe("the embedded API on three nodes", () => {
         assert.strictEqual(values.pop(), 40)
         assert.strictEqual(values.reduce((sum, value) => sum + value), 400)
         assert.deepStrictEqual(
-          Chunk.toReadonlyArray(yield* Stream.runCollect(Stream.take(received, 1))),
+          yield* Stream.runCollect(Stream.take(received, 1)),
           ["done"]
         )
         const former = caches.find((cache) => !others.includes(cache))!
@@ -105,7 +93,7 @@ describe("the embedded API on three nodes", () => {
         assert.deepInclude(missed, { _tag: "Removed", key: "a", reason: "Deleted" })
         const moves = missed.find((change) => change._tag === "Set" && change.key === "moves")
         assert.deepInclude(moves, { value: new TextEncoder().encode("40") })
-      }).pipe(Logger.withMinimumLogLevel(LogLevel.None))
+      }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
   )
 })
 
@@ -113,7 +101,7 @@ describe("launch", () => {
   it.live("closes the application before the node, also when it is interrupted", () =>
     Effect.gen(function*() {
       const events: Array<string> = []
-      const application = Layer.scopedDiscard(Effect.acquireRelease(
+      const application = Layer.effectDiscard(Effect.acquireRelease(
         Effect.flatMap(RaftCache.RaftCache, (cache) => cache.set("state", "runs")),
         () =>
           Effect.flatMap(RaftCache.RaftCache, (cache) => cache.get("state")).pipe(
@@ -121,10 +109,10 @@ describe("launch", () => {
             Effect.orDie
           )
       ))
-      const built = yield* Effect.makeLatch()
+      const built = yield* Latch.make()
       const running = yield* RaftCache.launch(Layer.tap(application, () => built.open)).pipe(
         Effect.provide(RaftCache.layerMemory),
-        Effect.fork
+        Effect.forkChild
       )
       yield* built.whenOpen(Fiber.interrupt(running))
       assert.deepStrictEqual(events, ["runs"])

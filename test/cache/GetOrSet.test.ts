@@ -19,7 +19,7 @@ const controlled = Effect.gen(function*() {
   const state = { runs: 0 }
   const make = Effect.suspend(() => {
     state.runs++
-    return Effect.zipRight(Deferred.succeed(begun, undefined), Deferred.await(result))
+    return Effect.andThen(Deferred.succeed(begun, undefined), Deferred.await(result))
   })
   return { begun: Deferred.await(begun), make, result, state }
 })
@@ -28,7 +28,9 @@ const controlled = Effect.gen(function*() {
 const forkOverdue = <A, E, R>(count: number, call: Effect.Effect<A, E, R>) =>
   Effect.gen(function*() {
     using joined = vi.spyOn(LocalTurns.prototype, "within")
-    const callers = yield* Effect.forkAll(Array.from({ length: count }, () => call))
+    const callers = yield* Effect.forkChild(
+      Effect.all(Array.from({ length: count }, () => call), { concurrency: "unbounded" })
+    )
     yield* until(() => joined.mock.calls.length === 2 * count)
     return callers
   })
@@ -37,7 +39,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
   it.effect("computes a value once for all callers, and stores it with its TTL", () =>
     Effect.gen(function*() {
       const { begun, make, result, state } = yield* controlled
-      const callers = yield* Effect.fork(Effect.all(
+      const callers = yield* Effect.forkChild(Effect.all(
         Array.from({ length: 20 }, () => getOrSet("a", make, { ttl })),
         { concurrency: "unbounded" }
       ))
@@ -54,9 +56,13 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
     Effect.gen(function*() {
       const { begun, make, result, state } = yield* controlled
       const call = getOrSet("unstored", make, { ttl: 0 })
-      const early = yield* Effect.forkAll(Array.from({ length: 40 }, () => call))
+      const early = yield* Effect.forkChild(
+        Effect.all(Array.from({ length: 40 }, () => call), { concurrency: "unbounded" })
+      )
       yield* begun
-      const late = yield* Effect.forkAll(Array.from({ length: 40 }, () => call))
+      const late = yield* Effect.forkChild(
+        Effect.all(Array.from({ length: 40 }, () => call), { concurrency: "unbounded" })
+      )
       yield* Effect.promise(turn)
       yield* Deferred.succeed(result, "1")
       yield* Effect.forEach([early, late], Fiber.join)
@@ -66,10 +72,10 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
   it.effect("lets the next caller compute when one fails or is interrupted", () =>
     Effect.gen(function*() {
       const [first, second] = [yield* controlled, yield* controlled]
-      const failing = yield* Effect.fork(getOrSet("b", first.make, { ttl }))
+      const failing = yield* Effect.forkChild(getOrSet("b", first.make, { ttl }))
       yield* first.begun
-      const interrupted = yield* Effect.fork(getOrSet("b", second.make, { ttl }))
-      const last = yield* Effect.fork(getOrSet("b", Effect.succeed("3"), { ttl }))
+      const interrupted = yield* Effect.forkChild(getOrSet("b", second.make, { ttl }))
+      const last = yield* Effect.forkChild(getOrSet("b", Effect.succeed("3"), { ttl }))
       yield* Deferred.fail(first.result, new Down({ by: "first" }))
       assert.deepStrictEqual(yield* Fiber.await(failing), Exit.fail(new Down({ by: "first" })))
       yield* second.begun
@@ -81,7 +87,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       const { begun, make, result } = yield* controlled
-      const caller = yield* Effect.fork(getOrSet("c", make, { ttl }))
+      const caller = yield* Effect.forkChild(getOrSet("c", make, { ttl }))
       yield* begun
       assert.isFalse(yield* cache.delete("c"), "the key does not exist yet")
       yield* Deferred.succeed(result, "old")
@@ -93,9 +99,9 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       const { begun, make, result } = yield* controlled
-      const caller = yield* Effect.fork(getOrSet("d", make, { ttl }))
+      const caller = yield* Effect.forkChild(getOrSet("d", make, { ttl }))
       yield* begun
-      const other = yield* Effect.fork(getOrSet("d", Effect.succeed("other"), { ttl }))
+      const other = yield* Effect.forkChild(getOrSet("d", Effect.succeed("other"), { ttl }))
       yield* cache.set("d", "new")
       yield* Deferred.succeed(result, "old")
       assert.strictEqual(yield* Fiber.join(caller), "old")
@@ -106,7 +112,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       const { begun, make, result } = yield* controlled
-      const slow = yield* Effect.fork(getOrSet("e", make, { ttl }))
+      const slow = yield* Effect.forkChild(getOrSet("e", make, { ttl }))
       yield* begun
       const options = { ttl, maxWait: 10 } as const
       assert.strictEqual(yield* getOrSet("e", Effect.succeed("quick"), options), "quick")
@@ -119,11 +125,11 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
   const overdue = (key: string, options: RaftCache.GetOrSetOptions<string>) =>
     Effect.gen(function*() {
       const [first, second] = [yield* controlled, yield* controlled]
-      const slow = yield* Effect.fork(getOrSet(key, first.make, options))
+      const slow = yield* Effect.forkChild(getOrSet(key, first.make, options))
       yield* first.begun
       const waiters = yield* forkOverdue(
         20,
-        Effect.merge(getOrSet(key, second.make, { ...options, maxWait: 0 }))
+        Effect.catch(getOrSet(key, second.make, { ...options, maxWait: 0 }), Effect.succeed)
       )
       yield* second.begun
       return { first, second, slow, waiters }
@@ -140,10 +146,10 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
   it.effect("gives overdue callers the result of the first caller if that comes first", () =>
     Effect.gen(function*() {
       const [first, second] = [yield* controlled, yield* controlled]
-      yield* Effect.fork(getOrSet("i", first.make, { ttl }))
+      yield* Effect.forkChild(getOrSet("i", first.make, { ttl }))
       yield* first.begun
       const call = getOrSet("i", second.make, { ttl, maxWait: 0 })
-      yield* Effect.fork(call)
+      yield* Effect.forkChild(call)
       yield* second.begun
       const others = yield* forkOverdue(2, call)
       yield* Deferred.succeed(first.result, "first")
@@ -170,13 +176,13 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
       const [third, fourth] = [yield* controlled, yield* controlled]
       yield* Fiber.interrupt(waiters)
       const call = (make: Effect.Effect<string, Down>) =>
-        Effect.fork(getOrSet("l", make, { ttl, maxWait: 0 }))
+        Effect.forkChild(getOrSet("l", make, { ttl, maxWait: 0 }))
       const outdated = yield* call(third.make)
       yield* third.begun
       yield* (yield* RaftCache.RaftCache).delete("l")
       // The claim is taken again, so the next two callers are overdue.
       const holder = yield* controlled
-      yield* Effect.fork(getOrSet("l", holder.make, { ttl }))
+      yield* Effect.forkChild(getOrSet("l", holder.make, { ttl }))
       yield* holder.begun
       yield* call(fourth.make)
       yield* fourth.begun
@@ -190,10 +196,10 @@ layer(layerFixedDate(), { excludeTestServices: true })("getOrSet", (it) => {
   it.effect("does not store a value that was invalidated by its prefix", () =>
     Effect.gen(function*() {
       const [inside, outside] = [yield* controlled, yield* controlled]
-      const callers = yield* Effect.forkAll([
+      const callers = yield* Effect.forkChild(Effect.all([
         getOrSet("price:1", inside.make, { ttl }),
         getOrSet("prize:1", outside.make, { ttl })
-      ])
+      ], { concurrency: "unbounded" }))
       yield* Effect.all([inside.begun, outside.begun])
       assert.strictEqual(yield* Keys.deletePrefix("price:"), 0)
       for (const { result } of [inside, outside]) yield* Deferred.succeed(result, "old")

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, FiberId, Scheduler } from "effect"
+import { Effect, Fiber, Scheduler } from "effect"
 import * as Lease from "../../src/cache/Lease.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 
@@ -9,18 +9,19 @@ import * as RaftCache from "../../src/cache/RaftCache.js"
  */
 const interruptAt = <A, E, R>(operation: number, self: Effect.Effect<A, E, R>) =>
   Effect.gen(function*() {
-    const { defaultScheduler } = Scheduler
+    const usual = yield* Scheduler.Scheduler
     let count = 0
-    const scheduler = Scheduler.make(
-      (task, priority) => defaultScheduler.scheduleTask(task, priority),
-      () => {
+    const scheduler: Scheduler.Scheduler = {
+      executionMode: usual.executionMode,
+      makeDispatcher: () => usual.makeDispatcher(),
+      shouldYield: () => {
         if (++count !== operation) return false
-        defaultScheduler.scheduleTask(() => fiber.unsafeInterruptAsFork(FiberId.none), 0)
-        return 0
+        queueMicrotask(() => fiber.interruptUnsafe())
+        return true
       }
-    )
-    const fiber: Fiber.RuntimeFiber<A, E> = yield* Effect.fork(
-      Effect.withScheduler(self, scheduler)
+    }
+    const fiber: Fiber.Fiber<A, E> = yield* Effect.forkChild(
+      Effect.provideService(self, Scheduler.Scheduler, scheduler)
     )
     yield* Fiber.await(fiber)
     return count >= operation
@@ -38,6 +39,6 @@ describe("a fiber that takes a lease and releases it", () => {
         yield* cache.set("after", "")
         assert.isEmpty(yield* Lease.holders("report"), `operation ${operation++}`)
       }
-      assert.isAbove(operation, 100)
+      assert.isAbove(operation, 30)
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 })

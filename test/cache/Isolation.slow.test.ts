@@ -1,19 +1,21 @@
 /** A node stays correct whatever the application that runs it has replaced for its own purposes. */
 import { afterEach, assert, describe, it, vi } from "@effect/vitest"
 import {
+  Clock,
   Context,
   Duration,
   Effect,
   Layer,
   Logger,
-  LogLevel,
   Option,
   Random,
-  Scheduler,
-  TestClock
+  References,
+  Scheduler
 } from "effect"
+import { TestClock } from "effect/testing"
 import { join } from "node:path"
 import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as SeededRandom from "../../src/service/SeededRandom.js"
 import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
@@ -32,7 +34,7 @@ const start = (replace: (node: NodeLayer) => NodeLayer = (node) => node) =>
         Context.get(RaftCache.RaftCache)
       )
     return [yield* open("n1"), yield* open("n2")] as const
-  }).pipe(Logger.withMinimumLogLevel(LogLevel.None))
+  }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
 
 const requestTimeout = "30 seconds"
 
@@ -45,37 +47,38 @@ const assertCounts = (nodes: ReadonlyArray<RaftCache.Service>) =>
 describe("the nodes of a cluster", () => {
   afterEach(() => void vi.useRealTimers())
 
-  it.scopedLive("tell their writes apart although each has the same seeded Random", () =>
+  it.live("tell their writes apart although each has the same seeded Random", () =>
     Effect.flatMap(
-      start((node) => Layer.provide(node, Layer.setRandom(Random.make(42)))),
+      start((node) => Layer.provide(node, Layer.succeed(Random.Random, SeededRandom.make("42")))),
       assertCounts
     ))
 
-  it.scopedLive("run although the application's scheduler stops after the start", () =>
+  it.live("run although the application's scheduler stops after the start", () =>
     Effect.gen(function*() {
       let isStopped = false
-      const scheduler = Scheduler.make((task, priority) => {
-        if (!isStopped) Scheduler.defaultScheduler.scheduleTask(task, priority)
+      const scheduler = new Scheduler.MixedScheduler("async", (task) => {
+        const immediate = setImmediate(() => isStopped || task())
+        return () => clearImmediate(immediate)
       })
-      const nodes = yield* start(Layer.locallyEffect(Effect.withScheduler(scheduler)))
+      const nodes = yield* start(Layer.provide(Layer.succeed(Scheduler.Scheduler, scheduler)))
       isStopped = true
       yield* Effect.ensuring(assertCounts(nodes), Effect.sync(() => (isStopped = false)))
     }))
 
-  it.scopedLive("run although their logger throws", () =>
+  it.live("run although their logger throws", () =>
     Effect.gen(function*() {
       const logger = Logger.make(() => assert.fail("the log is full"))
       const logs = Layer.merge(
-        Logger.replace(Logger.defaultLogger, logger),
-        Logger.minimumLogLevel(LogLevel.All)
+        Logger.layer([logger]),
+        Layer.succeed(References.MinimumLogLevel, "All")
       )
       yield* assertCounts(yield* start((node) => Layer.provide(node, logs)))
     }))
 
-  it.scopedLive("close although they were started in an uninterruptible region", () =>
+  it.live("close although they were started in an uninterruptible region", () =>
     Effect.flatMap(Effect.uninterruptible(start()), assertCounts))
 
-  it.scoped("elect a leader while TestClock stands still, and expire keys by it", () =>
+  it.effect("elect a leader while TestClock stands still, and expire keys by it", () =>
     Effect.gen(function*() {
       const nodes = yield* start()
       yield* assertCounts(nodes)
@@ -85,7 +88,7 @@ describe("the nodes of a cluster", () => {
       assert.deepStrictEqual(yield* nodes[1].get("session"), Option.none())
     }))
 
-  it.scopedLive("run under fake timers, and expire no key by a fake date", () =>
+  it.live("run under fake timers, and expire no key by a fake date", () =>
     Effect.gen(function*() {
       vi.useFakeTimers()
       const nodes = yield* start()
@@ -96,12 +99,12 @@ describe("the nodes of a cluster", () => {
       assert.strictEqual(vi.getTimerCount(), 0)
     }))
 
-  it.scopedLive("leave the application its own clock, random numbers and scheduler", () =>
+  it.live("leave the application its own clock, random numbers and scheduler", () =>
     Effect.gen(function*() {
       const own = Effect.all([
-        Effect.clock,
-        Effect.random,
-        Effect.withFiberRuntime((fiber) => Effect.succeed(fiber.currentScheduler))
+        Clock.Clock,
+        Random.Random,
+        Scheduler.Scheduler
       ])
       const before = yield* own
       const inside = yield* Effect.provide(own, RaftCache.layerMemory)

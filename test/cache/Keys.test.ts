@@ -1,5 +1,5 @@
 import { assert, layer } from "@effect/vitest"
-import { Chunk, Effect, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import * as Keys from "../../src/cache/Keys.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 
@@ -9,7 +9,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("keys with a prefix"
   it.effect("are listed once each, counted, and deleted", () =>
     Effect.gen(function*() {
       yield* RaftCache.setMany([...names, "other"].map((name) => [name, ""] as const))
-      const listed = Chunk.toReadonlyArray(yield* Stream.runCollect(Keys.withPrefix("é:")))
+      const listed = yield* Stream.runCollect(Keys.withPrefix("é:"))
       assert.deepStrictEqual([...listed].sort(), [...names].sort())
       assert.strictEqual(yield* Keys.size("é:"), 600)
       assert.strictEqual(yield* Keys.size(), 601)

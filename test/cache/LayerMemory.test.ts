@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Either, Option, TestClock } from "effect"
+import { Duration, Effect, Option, Result } from "effect"
+import { TestClock } from "effect/testing"
 import * as Lease from "../../src/cache/Lease.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Requests from "../../src/cache/Requests.js"
@@ -20,7 +21,7 @@ describe("the cache in memory under TestClock", () => {
       const set = Command.encodeCall(Command.words("set", "a", "1"))
       let acknowledged: unknown
       // Both are applied in one batch, of which the core learns a turn later.
-      const index = yield* Effect.async<number>((resume) => {
+      const index = yield* Effect.callback<number>((resume) => {
         node.write(set, (outcome) => void (acknowledged = outcome))
         node.write(set, () => resume(Effect.succeed(node.status().appliedIndex)))
       })
@@ -34,7 +35,7 @@ describe("the cache in memory under TestClock", () => {
       yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual(
         yield* RaftCache.ttl("session"),
-        Option.some(Duration.decode("20 seconds"))
+        Option.some(Duration.fromInputUnsafe("20 seconds"))
       )
       yield* TestClock.adjust(Duration.toMillis("20 seconds") - 1)
       assert.deepStrictEqual(yield* cache.get("session", "stale"), Option.some("ann"))
@@ -43,7 +44,7 @@ describe("the cache in memory under TestClock", () => {
       assert.isTrue(yield* RaftCache.setIfAbsent("session", "bob", { ttl: 1 }))
       yield* TestClock.adjust(1)
       assert.isTrue(yield* RaftCache.setIfAbsent("session", "eve"))
-      const now = yield* RaftCache.transaction((tx) => Either.right(tx.now))
+      const now = yield* RaftCache.transaction((tx) => Result.succeed(tx.now))
       assert.strictEqual(now, Duration.toMillis("30 seconds") + 1)
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 

@@ -1,15 +1,4 @@
-import {
-  Cause,
-  Context,
-  Effect,
-  Exit,
-  Layer,
-  Logger,
-  LogLevel,
-  Runtime,
-  Scope,
-  Stream
-} from "effect"
+import { Cause, Context, Effect, Exit, Layer, References, Scope, Stream } from "effect"
 import { assert, expect, it, onTestFinished } from "vitest"
 import { Keys, Lease, Messages, RaftCache, RedisServer } from "../../src/index.js"
 import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.js"
@@ -20,7 +9,7 @@ import { freePort } from "../live/tcp/RawPeer.js"
 
 /** An interruption tells the work to end, and waits for it. */
 const effectOf = (work: Work) =>
-  Effect.async<string>((resume, signal) => {
+  Effect.callback<string>((resume, signal) => {
     const ended = work(signal).then((value) => resume(Effect.succeed(value)))
     return Effect.promise(() => ended)
   })
@@ -29,27 +18,33 @@ const layerOf = ({ redis, ...options }: NodeOptions) =>
   Layer.provideMerge(
     RedisServer.layer({ host: "127.0.0.1", port: redis?.port ?? 0 }),
     RaftCache.layer(options)
-  ).pipe(Layer.provide(Logger.minimumLogLevel(LogLevel.None)), Layer.orDie)
+  ).pipe(Layer.provide(Layer.succeed(References.MinimumLogLevel, "None")), Layer.orDie)
 
 const open = async (layer: Layer.Layer<RaftCache.RaftCache>): Promise<Api> => {
   const scope = Effect.runSync(Scope.make())
-  const runtime = await Effect.runPromise(Scope.extend(Layer.toRuntime(layer), scope))
+  const runtime = await Effect.runPromise(Layer.buildWithScope(layer, scope))
   const run = async <A, E>(
     effect: Effect.Effect<A, E, RaftCache.RaftCache | Scope.Scope>,
     signal?: AbortSignal
   ): Promise<A> => {
-    const exit = await Runtime.runPromiseExit(runtime)(Effect.scoped(effect), signal && { signal })
-    return Exit.getOrElse(exit, (cause) => {
-      throw Cause.squash(cause)
+    const exit = await Effect.runPromiseExitWith(runtime)(
+      Effect.scoped(effect),
+      signal && { signal }
+    )
+    return Exit.match(exit, {
+      onSuccess: (value) => value,
+      onFailure: (cause) => {
+        throw Cause.squash(cause)
+      }
     })
   }
   const cache = await run(RaftCache.RaftCache)
   return {
     close: () => Effect.runPromise(Scope.close(scope, Exit.void)),
     stopped: () =>
-      run(Effect.catchAllCause(
+      run(Effect.catchCause(
         cache.stopped,
-        (cause) => Cause.isInterruptedOnly(cause) ? Effect.void : Effect.failCause(cause)
+        (cause) => Cause.hasInterruptsOnly(cause) ? Effect.void : Effect.failCause(cause)
       )),
     set: (key, value) => run(cache.set(key, value)),
     changes: (see, signal) =>
@@ -62,7 +57,10 @@ const open = async (layer: Layer.Layer<RaftCache.RaftCache>): Promise<Api> => {
       ),
     messages: (begun, signal) =>
       run(
-        Messages.channel("news").subscribe.pipe(Effect.tap(begun), Effect.flatMap(Stream.runDrain)),
+        Messages.channel("news").subscribe.pipe(
+          Effect.tap(Effect.sync(begun)),
+          Effect.flatMap(Stream.runDrain)
+        ),
         signal
       ),
     hold: (name, work, signal, own = ttl) =>
@@ -81,9 +79,9 @@ specify((options) => open(options === undefined ? RaftCache.layerMemory : layerO
 it("when the disk of a node fails, everything that it has begun fails", async () => {
   const failure = new StorageError({ reason: "Failed", message: "the disk is broken" })
   let isBroken = false
-  const storage = Layer.map(EphemeralStorage.layer("n1"), (context) => {
+  const storage = Layer.flatMap(EphemeralStorage.layer("n1"), (context) => {
     const sound = Context.get(context, Storage)
-    return Context.make(Storage, {
+    return Layer.succeed(Storage, {
       ...sound,
       persist: (writes, done) => isBroken ? done(Exit.fail(failure)) : sound.persist(writes, done)
     })

@@ -19,7 +19,7 @@ const scenario = (
       CLIENTS.slice(0, clients),
       (client) => on(client, RaftCache.deleteMany(["a"]))
     )
-    return ClusterTest.run({ clients }, Effect.zipRight(started, test))
+    return ClusterTest.run({ clients }, Effect.andThen(started, test))
   })
 
 describe("ten processes wait for three loads in a row at most", () => {
@@ -49,8 +49,10 @@ describe("ten processes wait for three loads in a row at most", () => {
       name,
       CLIENTS.length,
       Effect.gen(function*() {
-        yield* Effect.fork(on("n1", Effect.forever(Effect.delay(meanwhile(), LOAD_MILLIS / 2))))
-        const calls = ["n1", "n2", "n3", ...CLIENTS].map((each) => on(each, Effect.either(get(1))))
+        yield* Effect.forkChild(
+          on("n1", Effect.forever(Effect.delay(meanwhile(), LOAD_MILLIS / 2)))
+        )
+        const calls = ["n1", "n2", "n3", ...CLIENTS].map((each) => on(each, Effect.result(get(1))))
         const [time] = yield* Effect.timed(Effect.all(calls, atOnce))
         expect(Duration.toMillis(time)).toBeLessThan(3.5 * LOAD_MILLIS)
       })
@@ -85,7 +87,7 @@ describe("an invalidation that fails is repeated, and its process takes no hit m
           yield* Effect.sleep("10 seconds")
           source = "new"
           yield* Effect.flip(on(process, way(names)))
-          yield* Effect.fork(Effect.delay(ClusterTest.heal, 100))
+          yield* Effect.forkChild(Effect.delay(ClusterTest.heal, 100))
           const seen = yield* on(
             process,
             Effect.replicateEffect(Effect.delay(names.get(1), 7), 900)
@@ -153,7 +155,7 @@ describe("at a source that hangs, few loads stay open", () => {
     1,
     Effect.gen(function*() {
       const { get, source } = hanging(Effect.never)
-      const caller = Effect.delay(Effect.fork(Effect.timeoutOption(get(1), 150)), 40)
+      const caller = Effect.delay(Effect.forkChild(Effect.timeoutOption(get(1), 150)), 40)
       yield* on("c1", Effect.flatMap(Effect.replicateEffect(caller, 100), Fiber.joinAll))
       yield* Effect.sleep(100)
       expect(source.loads).toBeGreaterThan(20)
@@ -179,9 +181,7 @@ scenario(
   on(
     "n1",
     Effect.gen(function*() {
-      class Login
-        extends Schema.Class<Login>("Login")({ token: Schema.RedactedFromSelf(Schema.String) })
-      {}
+      class Login extends Schema.Class<Login>("Login")({ token: Schema.Redacted(Schema.String) }) {}
       const token = Redacted.make("secret")
       const options = {
         prefix: "p:",

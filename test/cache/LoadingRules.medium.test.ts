@@ -1,6 +1,6 @@
 /** The rules of `cached` (docs/caching.md), for drawn schedules on a sound, simulated cluster. */
 import { describe, expect, it } from "@effect/vitest"
-import { Array, Clock, Effect, Fiber, Option } from "effect"
+import { Array, Clock, Effect, Fiber, Latch, Option } from "effect"
 import { REVALIDATION_LOADS, SPARE_LOADS } from "../../src/access/loading/Revalidations.js"
 import * as PseudoRandom from "../../src/base/PseudoRandom.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
@@ -48,7 +48,7 @@ const rule = (
 ) =>
   it(`${name}`, () => {
     const started = Effect.forEach(PROCESSES, (each) => on(each, RaftCache.deleteMany(["a"])))
-    const test = Effect.zipRight(started, Effect.repeatN(round, rounds - 1))
+    const test = Effect.andThen(started, Effect.repeat(round, { times: rounds - 1 }))
     return ClusterTest.run({ clients: 2 }, test)
   })
 
@@ -60,7 +60,7 @@ describe("progress", () => {
       let isHanging = true
       const { get, refresh } = cacheOf(() => isHanging ? Effect.never : Effect.succeed("tea"))
       for (let hung = draw(3); hung >= 0; hung--) {
-        yield* Effect.fork(anywhere(0, oneOf([get, refresh])(1)))
+        yield* Effect.forkChild(anywhere(0, oneOf([get, refresh])(1)))
         yield* Effect.sleep(MAX_WAIT + REQUESTS)
       }
       isHanging = false
@@ -75,7 +75,7 @@ describe("progress", () => {
     Effect.gen(function*() {
       const results = [Effect.delay(Effect.succeed("slow"), 3 * MAX_WAIT)]
       const { get } = cacheOf(() => results.shift() ?? Effect.never, { tags: () => ["a"] })
-      yield* Effect.fork(anywhere(REQUESTS + draw(2 * MAX_WAIT), get(1)))
+      yield* Effect.forkChild(anywhere(REQUESTS + draw(2 * MAX_WAIT), get(1)))
       yield* anywhere(0, get(1))
       expect(yield* anywhere(0, Effect.timeout(get(1), REQUESTS))).toBe("slow")
     })
@@ -118,7 +118,7 @@ describe("few loads", () => {
       "c1",
       Effect.gen(function*() {
         const ids = Array.range(1, 2 * REVALIDATION_LOADS)
-        const source = yield* Effect.makeLatch(true)
+        const source = yield* Latch.make(true)
         let loads = 0
         const load = () => Effect.suspend(() => (loads++, source.await))
         const { get, getMany } = cacheOf(load, { ttl: 1, staleFor: "1h" })
@@ -152,12 +152,12 @@ describe("a key holds the value of its own id", () => {
     Effect.gen(function*() {
       const load = (id: Id) => {
         const read = Effect.suspend(() => id.page === 9 ? Effect.fail(9) : Effect.succeed(id.page))
-        return Effect.zipLeft(Effect.delay(read, draw(20)), Effect.sleep(draw(20)))
+        return Effect.tap(Effect.delay(read, draw(20)), Effect.sleep(draw(20)))
       }
       const { get, refresh } = cacheOf(load, { key, ttl: 20, staleFor: oneOf([0, 1_000]) })
       const fickle = Effect.gen(function*() {
         const id = { page: 1 }
-        const call = yield* Effect.fork(oneOf([get, get, refresh])(id))
+        const call = yield* Effect.forkChild(oneOf([get, get, refresh])(id))
         yield* Effect.sleep(1 + draw(30))
         id.page = oneOf([2, 9])
         yield* Fiber.await(call)
@@ -188,7 +188,7 @@ describe("a key holds the value of its own id", () => {
 
 describe("refresh wins", () => {
   /** Returns the time at which it began. */
-  const taking = (millis: number) => Effect.zipLeft(Clock.currentTimeMillis, Effect.sleep(millis))
+  const taking = (millis: number) => Effect.tap(Clock.currentTimeMillis, Effect.sleep(millis))
 
   rule(
     "no later get has an older value",

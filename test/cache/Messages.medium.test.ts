@@ -1,5 +1,5 @@
 import { assert, it, layer } from "@effect/vitest"
-import { Chunk, Context, Effect, Either, Fiber, Layer, Schema, Stream } from "effect"
+import { Context, Effect, Fiber, Layer, Result, Schema, Stream } from "effect"
 import { join } from "node:path"
 import { LocalStore } from "../../src/access/node/LocalStore.js"
 import * as Keys from "../../src/cache/Keys.js"
@@ -11,10 +11,10 @@ import { temporaryFolder } from "../live/TemporaryFolder.js"
 const Notice = Schema.Struct({ text: Schema.String, at: Schema.DateFromString })
 
 const take = <A, E, R>(stream: Stream.Stream<A, E, R>, count: number) =>
-  Effect.map(Stream.runCollect(Stream.take(stream, count)), Chunk.toReadonlyArray)
+  Stream.runCollect(Stream.take(stream, count))
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("a channel", (it) => {
-  it.scoped("delivers to each subscriber what is published after it has subscribed", () =>
+  it.effect("delivers to each subscriber what is published after it has subscribed", () =>
     Effect.gen(function*() {
       const { publish, subscribe } = Messages.channel("news")
       yield* publish("early")
@@ -23,13 +23,13 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a channel", (it) =>
       yield* publish("first")
       yield* RaftCache.transaction((tx) => {
         tx.publish("news", "second")
-        return Either.void
+        return Result.void
       })
       assert.deepStrictEqual(yield* take(one, 2), ["first", "second"])
       assert.deepStrictEqual(yield* take(other, 2), ["first", "second"])
     }))
 
-  it.scoped("of a schema carries its values as JSON, and skips what does not fit", () =>
+  it.effect("of a schema carries its values as JSON, and skips what does not fit", () =>
     Effect.gen(function*() {
       const notices = Messages.channel("notices", Notice)
       const incoming = yield* notices.subscribe
@@ -41,7 +41,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a channel", (it) =>
       assert.strictEqual(invalid._tag, "Invalid")
     }))
 
-  it.scoped("tells a subscriber that messages were lost, after those that were not", () =>
+  it.effect("tells a subscriber that messages were lost, after those that were not", () =>
     Effect.gen(function*() {
       const { publish, subscribe } = Messages.channel("many")
       const slow = yield* subscribe
@@ -60,7 +60,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a channel", (it) =>
       }
     }))
 
-  it.scoped("loses messages of a subscriber that lets too many wait", () =>
+  it.effect("loses messages of a subscriber that lets too many wait", () =>
     Effect.gen(function*() {
       const { publish, subscribe } = Messages.channel("large")
       const slow = yield* subscribe
@@ -70,7 +70,7 @@ layer(RaftCache.layerMemory, { excludeTestServices: true })("a channel", (it) =>
     }))
 })
 
-it.scopedLive.each(
+it.live.each(
   [
     ["in time", undefined],
     ["only after the subscription has begun", 0]
@@ -90,7 +90,7 @@ it.scopedLive.each(
       yield* Effect.provide(send("old"), node("n1"))
       yield* Effect.gen(function*() {
         const sets = Stream.filter(Keys.changes(""), (change) => change._tag === "Set")
-        const changes = yield* Effect.fork(take(sets, 1))
+        const changes = yield* Effect.forkChild(take(sets, 1))
         const incoming = yield* RaftCache.withRequestOptions({ timeout })(subscribe)
         yield* send("new")
         assert.deepStrictEqual(yield* take(incoming, 1), ["new"])

@@ -1,6 +1,6 @@
 /** Reads of keys that have expired by the clock of their node, but not by the log's clock. */
 import { assert, describe, it } from "@effect/vitest"
-import { Chunk, Effect, Either, Layer, Option, Stream } from "effect"
+import { Clock, Effect, Layer, Option, Result, Stream } from "effect"
 import * as Keys from "../../src/cache/Keys.js"
 import * as MemoryNode from "../../src/cache/node/MemoryNode.js"
 import * as NodeService from "../../src/cache/node/NodeService.js"
@@ -40,10 +40,10 @@ const withCache =
     const layer = NodeService.layer(NodeOptions.defaults).pipe(
       Layer.provide(Layer.effect(Node, reading)),
       Layer.provide(RaftCache.layerMemory),
-      Layer.provideMerge(Layer.setClock(MemoryNode.clockOf(() => world.leaderMillis)))
+      Layer.provideMerge(Layer.succeed(Clock.Clock, MemoryNode.clockOf(() => world.leaderMillis)))
     )
     const written = RaftCache.setMany([["gone", "old", { ttl: TTL_MILLIS }], ["kept", "1"]])
-    return Effect.provide(Effect.zipRight(written, test(world)), layer)
+    return Effect.provide(Effect.andThen(written, test(world)), layer)
   }
 
 const get = (key: string, reads?: RaftCache.ReadMode) =>
@@ -52,7 +52,7 @@ const get = (key: string, reads?: RaftCache.ReadMode) =>
 const listed = Keys.changes("g", { after: 0 }).pipe(
   Stream.takeUntil(({ _tag }) => _tag === "Synced"),
   Stream.runCollect,
-  Effect.map(Chunk.some(({ _tag }) => _tag === "Set"))
+  Effect.map((changes) => changes.some(({ _tag }) => _tag === "Set"))
 )
 
 /** Each way to read, and whether it shows the key `gone`. */
@@ -61,7 +61,7 @@ const SHOWS: Record<string, Effect.Effect<boolean, unknown, RaftCache.RaftCache>
   "a lease read": Effect.map(get("gone", "lease"), Option.isSome),
   getMany: Effect.map(RaftCache.getMany(["kept", "gone"]), (all) => all.every(Option.isSome)),
   ttl: Effect.map(RaftCache.ttl("gone"), Option.isSome),
-  transaction: RaftCache.transaction((tx) => Either.right(Option.isSome(tx.get("gone")))),
+  transaction: RaftCache.transaction((tx) => Result.succeed(Option.isSome(tx.get("gone")))),
   getOrSet: Effect.map(
     RaftCache.getOrSet("gone", Effect.succeed("new"), { ttl: 1_000 }),
     (value) => value === "old"
@@ -113,7 +113,7 @@ describe("a key that has expired by the node's clock, but not by the log's,", ()
       Effect.gen(function*() {
         world.aheadMillis = TTL_MILLIS
         yield* RaftCache.transaction((tx) =>
-          Either.right(tx.set("copy", Option.getOrElse(tx.get("gone"), () => "none")))
+          Result.succeed(tx.set("copy", Option.getOrElse(tx.get("gone"), () => "none")))
         )
         assert.deepStrictEqual(yield* get("copy"), Option.some("old"))
         assert.strictEqual(yield* Keys.deletePrefix("g"), 1)

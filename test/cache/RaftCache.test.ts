@@ -4,12 +4,11 @@ import {
   ConfigProvider,
   Context,
   Effect,
-  Either,
   Exit,
   Layer,
-  Logger,
-  LogLevel,
   Option,
+  References,
+  Result,
   Scope
 } from "effect"
 import { mkdtempSync, rmSync } from "node:fs"
@@ -19,6 +18,7 @@ import { join } from "node:path"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as Command from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
+import { layerConfig } from "../../src/effect/RaftCache.js"
 import * as NodeOptions from "../../src/live/NodeOptions.js"
 import * as RedisServer from "../../src/redis/server/Server.js"
 import { PATIENT } from "../Patient.js"
@@ -136,11 +136,11 @@ const validate = (options: RaftCache.Options) => NodeOptions.validate(options, "
 
 describe("the options of a cache that joins a cluster", () => {
   const joins = (join: RaftCache.Options["join"], more: Partial<RaftCache.Options> = {}) =>
-    Either.match(
+    Result.match(
       validate({ id: "n4", data: "unused", ...(join && { join }), ...more }),
       {
-        onLeft: (message) => message,
-        onRight: ({ join, peers, self }) => ({ join, peers, self })
+        onFailure: (message) => message,
+        onSuccess: ({ join, peers, self }) => ({ join, peers, self })
       }
     )
 
@@ -188,9 +188,9 @@ describe("the options of the cache", () => {
 
   it("set the address to listen on, by default the one in the list of peers", () => {
     const binds = (more: Partial<RaftCache.Options>) =>
-      Either.map(validate({ ...valid, ...more }), ({ bind }) => bind)
-    assert.deepStrictEqual(binds({}), Either.right({ host: "127.0.0.1", port: 7101 }))
-    assert.deepStrictEqual(binds({ bind: "[::]:9" }), Either.right({ host: "::", port: 9 }))
+      Result.map(validate({ ...valid, ...more }), ({ bind }) => bind)
+    assert.deepStrictEqual(binds({}), Result.succeed({ host: "127.0.0.1", port: 7101 }))
+    assert.deepStrictEqual(binds({ bind: "[::]:9" }), Result.succeed({ host: "::", port: 9 }))
   })
 
   it.each([
@@ -215,7 +215,7 @@ describe("the options of the cache", () => {
   ])("are refused if they contain %j", (change, message) => {
     const refused = validate({ ...valid, ...change })
     assert.deepStrictEqual(
-      Either.getLeft(refused),
+      Result.getFailure(refused),
       Option.some(message)
     )
   })
@@ -223,11 +223,11 @@ describe("the options of the cache", () => {
 
 describe("the layer with options from the configuration", () => {
   const start = (...values: ReadonlyArray<readonly [string, string]>) =>
-    RaftCache.layerConfig({ id: Config.string("ID"), data: Config.succeed("unused") }).pipe(
+    layerConfig({ id: Config.String("ID"), data: Config.succeed("unused") }).pipe(
       Layer.build,
       Effect.scoped,
       Effect.flip,
-      Effect.withConfigProvider(ConfigProvider.fromMap(new Map(values)))
+      Effect.provide(ConfigProvider.layer(ConfigProvider.fromUnknown(Object.fromEntries(values))))
     )
 
   it.effect("says what is missing in the configuration, or wrong with the options", () =>
@@ -247,7 +247,7 @@ const folder = Effect.acquireRelease(
 
 /** The first line of the reply to an inline command. */
 const ask = (port: number, command: string) =>
-  Effect.async<string>((resume) => {
+  Effect.callback<string>((resume) => {
     const socket = Net.connect(port, "127.0.0.1", () => socket.write(`${command}\r\n`))
     socket.once("data", (chunk) => {
       resume(Effect.succeed(chunk.toString()))
@@ -256,7 +256,7 @@ const ask = (port: number, command: string) =>
   })
 
 describe("an application with a memory limit", () => {
-  it.scopedLive("gets an error for a write beyond the limit if no key may be evicted", () =>
+  it.live("gets an error for a write beyond the limit if no key may be evicted", () =>
     Effect.gen(function*() {
       const [port] = yield* freePorts(1)
       const peers = `n1=127.0.0.1:${port}`
@@ -270,11 +270,11 @@ describe("an application with a memory limit", () => {
       assert.strictEqual(refused._tag === "Unavailable" && refused.reason, "OutOfMemory")
       assert.isTrue(yield* cache.delete("first"))
       yield* cache.set("second", "is taken now")
-    }).pipe(Logger.withMinimumLogLevel(LogLevel.None)))
+    }).pipe(Effect.provideService(References.MinimumLogLevel, "None")))
 })
 
 describe("three applications with a cache", () => {
-  it.scopedLive(
+  it.live(
     "form a cluster, whose data each of them returns, even through Redis and after a restart",
     () =>
       Effect.gen(function*() {
@@ -292,7 +292,7 @@ describe("three applications with a cache", () => {
         )
 
         const firstLife = yield* Scope.make()
-        const nodes = yield* Scope.extend(start, firstLife)
+        const nodes = yield* Scope.provide(start, firstLife)
         const caches = nodes.map((node) => Context.get(node, RaftCache.RaftCache))
         for (const [i, cache] of caches.entries()) {
           yield* cache.set("from", `application ${i}`)
@@ -309,6 +309,6 @@ describe("three applications with a cache", () => {
         const [again] = yield* start
         const cache = Context.get(again!, RaftCache.RaftCache)
         assert.deepStrictEqual(yield* cache.get("from"), Option.some("application 2"))
-      }).pipe(Logger.withMinimumLogLevel(LogLevel.None))
+      }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
   )
 })

@@ -1,6 +1,6 @@
 /** The default encoding of `cached`: msgpackr for plain rows, and devalue for everything else. */
 import * as Devalue from "devalue"
-import { FastCheck as Check } from "effect"
+import * as Check from "fast-check"
 import { expect, it } from "vitest"
 import * as Formats from "../../src/cache/cached/Formats.js"
 
@@ -28,7 +28,7 @@ const { value } = Check.letrec((tie) => ({
       Check.maxSafeInteger(),
       Check.integer({ min: -200, max: 200 }),
       Check.double(),
-      Check.bigIntN(64),
+      Check.bigInt(-(2n ** 63n), 2n ** 63n - 1n),
       Check.date({ noInvalidDate: true }),
       Check.constantFrom(true, false, null, undefined, 2 ** 32, -(2 ** 31) - 1, 0n)
     ),

@@ -1,5 +1,5 @@
 import { assert, layer } from "@effect/vitest"
-import { Duration, Effect, Either, Option } from "effect"
+import { Duration, Effect, Exit, Option, Result } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import { layerFixedDate } from "./FixedDate.js"
 
@@ -16,7 +16,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("a transaction", (it) => 
           const [from, to] = [numberAt(tx, "from"), numberAt(tx, "to")]
           tx.set("from", String(from - amount))
           tx.set("to", String(to + amount))
-          return from < amount ? Either.left("too little" as const) : Either.right(from - amount)
+          return from < amount ? Result.fail("too little" as const) : Result.succeed(from - amount)
         })
       yield* RaftCache.setMany([["from", "10"], ["to", "0"]])
       assert.strictEqual(yield* move(4), 6)
@@ -33,7 +33,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("a transaction", (it) => 
       const add = transaction((tx) => {
         runs++
         tx.set("sum", String(numberAt(tx, "sum") + 1))
-        return Either.void
+        return Result.void
       })
       yield* Effect.all(Array.from({ length: 50 }, () => add), { concurrency: "unbounded" })
       assert.deepStrictEqual(yield* (yield* Cache).get("sum"), Option.some("50"))
@@ -51,7 +51,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("a transaction", (it) => 
         tx.set("c", "4")
         tx.delete("c")
         const seconds = ["a", "b", "c"].map((key) => Option.map(tx.ttl(key), Duration.toSeconds))
-        return Either.right({ entry, seconds, values: ["a", "b", "c"].map(tx.get) })
+        return Result.succeed({ entry, seconds, values: ["a", "b", "c"].map(tx.get) })
       })
       assert.strictEqual(seen.entry.revision, revision)
       assert.deepStrictEqual(seen.seconds, [Option.some(60), Option.some(10), Option.none()])
@@ -64,7 +64,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("a transaction", (it) => 
       const error = yield* Effect.flip(transaction((tx) => {
         tx.set("before", "1")
         tx.set("x", "1", { ttl: NaN })
-        return Either.void
+        return Result.void
       }))
       assert.strictEqual(
         error.message,
@@ -76,11 +76,11 @@ layer(layerFixedDate(), { excludeTestServices: true })("a transaction", (it) => 
 
   it.effect("ends with its function: a later use dies, and so does a function that throws", () =>
     Effect.gen(function*() {
-      const tx = yield* transaction((tx) => Either.right(tx))
+      const tx = yield* transaction((tx) => Result.succeed(tx))
       assert.throws(() => tx.get("a"), /after its function had returned/)
       const exit = yield* Effect.exit(transaction(() => {
         throw new Error("a bug")
       }))
-      assert.strictEqual(exit._tag === "Failure" && exit.cause._tag, "Die")
+      assert.isTrue(Exit.hasDies(exit))
     }))
 })

@@ -1,5 +1,5 @@
 import { assert, describe, it, layer } from "@effect/vitest"
-import { Cause, Duration, Effect, Exit, Option } from "effect"
+import { Cause, Clock, Duration, Effect, Exit, Option } from "effect"
 import { LocalStore } from "../../src/access/node/LocalStore.js"
 import * as NodeRequests from "../../src/cache/node/NodeRequests.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
@@ -181,7 +181,7 @@ describe("the options of requests", () => {
       }
       const settings = { reads: "linearizable", requestTimeoutMillis: 5_000 } as const
       const { read, write } = yield* Effect.scoped(
-        NodeRequests.make(silent, yield* LocalStore, settings, yield* Effect.clock)
+        NodeRequests.make(silent, yield* LocalStore, settings, yield* Clock.Clock)
       )
       const limited = RaftCache.withRequestOptions({ timeout: 10, reads: "lease" })
       const stale = RaftCache.withRequestOptions({ reads: "stale" })
@@ -198,7 +198,7 @@ describe("the options of requests", () => {
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 })
 
-const mock: RaftCache.RaftCache["Type"] = {
+const mock: RaftCache.RaftCache["Service"] = {
   get: () => Effect.succeedNone,
   getEntry: () => Effect.succeedNone,
   set: (_key: string, _value: string | Uint8Array) => Effect.succeed(1),
@@ -206,9 +206,9 @@ const mock: RaftCache.RaftCache["Type"] = {
   compareAndSet: (_key: string, expected: number, _value: string | Uint8Array) =>
     Effect.succeed({ succeeded: true, revision: expected + 1 }),
   increment: (_key: string, by = 1) => Effect.succeed(by),
-  status: Effect.dieMessage("not in this test"),
+  status: Effect.die(new Error("not in this test")),
   metrics: Effect.succeed(""),
-  members: Effect.dieMessage("not in this test"),
+  members: Effect.die(new Error("not in this test")),
   changeMembers: () => new RaftCache.Unavailable({ reason: "NoLeader", message: "no leader" }),
   stopped: Effect.never
 }

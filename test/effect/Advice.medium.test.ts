@@ -1,9 +1,7 @@
-/** The call that an error message recommends works, in each of the three APIs. */
-import * as Effect3 from "effect"
-import * as Effect4 from "effect"
+/** The call that an error message recommends works, in both APIs. */
+import { Effect, ManagedRuntime, Schema, Stream } from "effect"
 import { describe, expect, it, onTestFinished } from "vitest"
-import * as Api4 from "../../src/index.js"
-import * as Api3 from "../../src/index.js"
+import * as Api from "../../src/index.js"
 import { connect, json } from "../../src/promise/index.js"
 import { serve } from "../entrances/Connected.js"
 
@@ -28,18 +26,20 @@ const withPromises = async (options: Untyped): Promise<Client> => {
   return { cache, scope: { cache }, schema: json(), succeed: (value) => value, run }
 }
 
-const withEffect =
-  ({ Effect, ManagedRuntime, Schema, Stream }: Untyped, api: Untyped) =>
-  async (options: unknown): Promise<Client> => {
-    const runtime = ManagedRuntime.make(api.RaftCache.layerClient(options))
-    onTestFinished(() => runtime.dispose())
-    const run = (call: unknown) =>
-      runtime.runPromise(Effect.scoped(Effect.isEffect(call) ? call : Stream.runHead(call)))
-    const service = await run(api.RaftCache.RaftCache)
-    const cache = { ...api.RaftCache, ...service, keys: api.Keys, lease: api.Lease }
-    const succeed = (value: unknown) => Effect.promise(async () => value)
-    return { cache, scope: api, schema: Schema.Number, succeed, run }
-  }
+const api: Untyped = Api
+
+const withEffect = async (options: unknown): Promise<Client> => {
+  const runtime = ManagedRuntime.make(api.RaftCache.layerClient(options))
+  onTestFinished(() => runtime.dispose())
+  const run = (call: Untyped): Promise<Untyped> =>
+    runtime.runPromise(
+      Effect.scoped<unknown, unknown, Untyped>(Effect.isEffect(call) ? call : Stream.runHead(call))
+    )
+  const service = await run(api.RaftCache.RaftCache)
+  const cache = { ...api.RaftCache, ...service, keys: api.Keys, lease: api.Lease }
+  const succeed = (value: unknown) => Effect.promise(async () => value)
+  return { cache, scope: api, schema: Schema.Number, succeed, run }
+}
 
 const messageOf = async (call: () => unknown): Promise<string> =>
   Promise.resolve().then(call).then(() => "no error", (error: Error) => error.message)
@@ -102,10 +102,9 @@ const CALLS = [
 
 describe.each([
   ["promises", withPromises],
-  ["Effect 3", withEffect(Effect3, Api3)],
-  ["Effect 4", withEffect(Effect4, Api4)]
-])("with %s", (api, start) => {
-  const hasPromises = api === "promises"
+  ["Effect", withEffect]
+])("with %s", (entrance, start) => {
+  const hasPromises = entrance === "promises"
 
   /** Returns a function that runs a line of a program. */
   const program = async () => {

@@ -1,4 +1,4 @@
-/** Mistakes that only Effect 4 allows. test/entrances/Calls.ts has those of all APIs. */
+/** Mistakes that only Effect allows. test/entrances/Calls.ts has those of all APIs. */
 import { Cause, Duration, Effect, Exit, Option, Schema } from "effect"
 import { assert, it } from "vitest"
 import { RaftCache } from "../../src/index.js"
@@ -18,7 +18,7 @@ it("a call is refused if it would do something else than it says", () =>
       [setMany([["a", "1"]], { ttl: 1 }), "the TTL in each entry"],
       [counts.set("a", 1, 60 as never), "the options are a number"],
       [counts.setMany(["a1"] as never), "an entry is a string"],
-      [RaftCache.withRequestOptions(200 as never)(cache.set("a", "1")), "not options of requests"],
+      [RaftCache.withRequestOptions(200 as never)(cache.set("a", "1")), "the options are a number"],
       [RaftCache.transaction((tx) => tx.set("a", "1") as never), "did not return a Result"]
     ]
     for (const [call, text] of calls) {

@@ -1,4 +1,4 @@
-/** `raftcache/effect4/testing`, and the state machines of Effect 4. */
+/** `raftcache/testing`, and the state machines of Effect. */
 import {
   Cause,
   Clock,

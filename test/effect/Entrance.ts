@@ -1,4 +1,4 @@
-/** Makes the calls of ../entrances/Calls.ts through `raftcache/effect4`. */
+/** Makes the calls of ../entrances/Calls.ts through `raftcache`. */
 import type { Layer } from "effect"
 import { Duration, Effect, Result, Stream } from "effect"
 import { TestClock } from "effect/testing"

@@ -1,7 +1,7 @@
 /** An embedded node with TLS. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Four from "effect"
+
 import * as Path from "node:path"
 import { RaftCache } from "../../src/index.js"
 import * as RedisClient from "../../src/live/RedisClient.js"
@@ -11,7 +11,7 @@ import { freePorts } from "../process/Cluster.js"
 
 const HOST = "127.0.0.1"
 
-it.scopedLive.runIf(Certificates.hasOpenssl)(
+it.live.runIf(Certificates.hasOpenssl)(
   "serves clients with TLS",
   () =>
     Effect.gen(function*() {
@@ -25,10 +25,7 @@ it.scopedLive.runIf(Certificates.hasOpenssl)(
         data: Path.join(folder, "n1"),
         redis: { port, tls }
       })
-      const ping = Four.Effect.promise(() =>
-        Effect.runPromise(RedisClient.ask({ host: HOST, port, tls }, ["PING"]))
-      )
-      const served = Four.Effect.provide(ping, node)
-      assert.strictEqual(yield* Effect.promise(() => Four.Effect.runPromise(served)), "PONG")
+      const ping = RedisClient.ask({ host: HOST, port, tls }, ["PING"])
+      assert.strictEqual(yield* Effect.provide(ping, node), "PONG")
     })
 )

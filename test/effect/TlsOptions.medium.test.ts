@@ -1,15 +1,15 @@
 /** The options of `tls.connect`, at each function that takes `tls`. */
 import { afterAll, assert, beforeAll, describe, expect, it } from "@effect/vitest"
-import { Effect, Either, Layer, Logger, Redacted } from "effect"
-import * as Four from "effect"
+import { Effect, Layer, Logger, Redacted, Result } from "effect"
+
 import { execFileSync } from "node:child_process"
 import { createPrivateKey } from "node:crypto"
 import { readFileSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import * as Tls from "node:tls"
 import type * as Api from "../../src/api/Connection.js"
-import * as Effect3 from "../../src/cache/RaftCache.js"
-import { RaftCache as Effect4 } from "../../src/index.js"
+
+import { RaftCache } from "../../src/index.js"
 import * as ClientTable from "../../src/live/options/ClientTable.js"
 import { check } from "../../src/live/options/OptionCheck.js"
 import { connect, open } from "../../src/promise/index.js"
@@ -57,19 +57,11 @@ const connects = async (at: string, tls: Api.Tls): Promise<void> =>
 
 const clients: Readonly<Record<string, (at: string, tls: Api.Tls) => Promise<unknown>>> = {
   "promises": connects,
-  "Effect 3": (at, given) => {
+  "Effect": (at, given) => {
     const tls = { ...given, passphrase: Redacted.make(given.passphrase!) }
-    const layer = Layer.provide(
-      Effect3.layerClient({ at, tls }),
-      Logger.remove(Logger.defaultLogger)
-    )
-    return Effect.runPromise(Effect.provide(Effect.void, layer))
-  },
-  "Effect 4": (at, given) => {
-    const tls = { ...given, passphrase: Four.Redacted.make(given.passphrase!) }
-    const layer = Four.Layer.provide(Effect4.layerClient({ at, tls }), Four.Logger.layer([]))
-    return Four.Effect.runPromise(
-      Four.Effect.provide(Four.Effect.void, layer)
+    const layer = Layer.provide(RaftCache.layerClient({ at, tls }), Logger.layer([]))
+    return Effect.runPromise(
+      Effect.provide(Effect.void, layer)
     )
   }
 }
@@ -136,5 +128,5 @@ it.each<readonly [string, object]>([
   ["caFile", { caFile: "ca.crt", secureContext: Tls.createSecureContext() }]
 ])("a client refuses a value of tls.%s that it cannot use", (name, tls) => {
   const checked = check(ClientTable.client, { at: "a:1", tls }, "connect")
-  assert.include(Either.getOrThrow(Either.flip(checked)), `tls.${name}`)
+  assert.include(Result.getOrThrow(Result.flip(checked)), `tls.${name}`)
 })

@@ -1,12 +1,11 @@
 /** Requests are shown on a tracing channel and as spans, without their keys and values. */
-import * as Three from "effect"
-import * as Four from "effect"
+import { Effect, Tracer } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { tracingChannel } from "node:diagnostics_channel"
 import { setImmediate } from "node:timers/promises"
 import { inspect } from "node:util"
 import { describe, expect, it, onTestFinished } from "vitest"
-import * as Effect4 from "../../src/index.js"
+
 import { Lease, RaftCache } from "../../src/index.js"
 import { connect, openMemory } from "../../src/promise/index.js"
 import { serve } from "../entrances/Connected.js"
@@ -120,35 +119,7 @@ const expectSpans = ([outer, ...spans]: ReadonlyArray<Span>): void => {
 }
 
 describe("a request is a span of its caller's trace, if there is one", () => {
-  it("in Effect 3", async () => {
-    const { Effect, Tracer } = Three
-    const spans: Array<Span> = []
-    const native = Effect.runSync(Effect.tracer)
-    const tracer = Tracer.make({
-      context: native.context,
-      span: (...given) => {
-        const span = native.span(...given)
-        spans.push(span)
-        return span
-      }
-    })
-    const calls = Effect.flatMap(RaftCache.RaftCache, (cache) =>
-      Effect.all([
-        cache.set("secret", "secret"),
-        cache.get("secret"),
-        Effect.ignore(cache.increment("secret")),
-        Lease.hold("secret", () => Effect.void)
-      ]))
-    await Effect.all([calls, Effect.withSpan(Effect.asVoid(calls), "outer")]).pipe(
-      Effect.withTracer(tracer),
-      Effect.provide(RaftCache.layerClient(await serve())),
-      Effect.runPromise
-    )
-    expectSpans(spans)
-  })
-
-  it("in Effect 4, which also publishes it", async () => {
-    const { Effect, Tracer } = Four
+  it("and is also published", async () => {
     const spans: Array<Span> = []
     const tracer = Tracer.make({
       span: (options) => {
@@ -157,16 +128,16 @@ describe("a request is a span of its caller's trace, if there is one", () => {
         return span
       }
     })
-    const calls = Effect4.RaftCache.RaftCache.use((cache) =>
+    const calls = RaftCache.RaftCache.use((cache) =>
       Effect.all([
         cache.set("secret", "secret"),
         cache.get("secret"),
         Effect.ignore(cache.increment("secret")),
-        Effect4.Lease.hold("secret", () => Effect.void)
+        Lease.hold("secret", () => Effect.void)
       ])
     )
-    const layer = Effect4.RaftCache.layerClient(await serve())
-    const run = (program: Four.Effect.Effect<unknown, unknown, Effect4.RaftCache.RaftCache>) =>
+    const layer = RaftCache.layerClient(await serve())
+    const run = (program: Effect.Effect<unknown, unknown, RaftCache.RaftCache>) =>
       Effect.runPromise(Effect.provide(Effect.withTracer(program, tracer), layer))
     await run(Effect.withSpan(Effect.asVoid(calls), "outer"))
     const { ended } = listen()

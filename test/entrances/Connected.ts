@@ -2,7 +2,7 @@
  * The project `client` of vitest runs tests of the embedded API a second time, through a client. Its
  * server is a node in memory in the same process, reached by TCP, so that a test can set its time.
  */
-import { Context, Effect, Layer, Logger, LogLevel, ManagedRuntime, Option } from "effect"
+import { Clock, Context, Effect, Layer, ManagedRuntime, Option, References } from "effect"
 import { inject, onTestFinished } from "vitest"
 import * as MemoryNode from "../../src/cache/node/MemoryNode.js"
 import { RaftCache, RedisServer } from "../../src/index.js"
@@ -17,16 +17,16 @@ export const connects = (): boolean => inject("connects") === true
 
 const layerServer = RedisServer.layer({ host: "127.0.0.1", port: 0 }).pipe(
   Layer.provideMerge(RaftCache.layerMemory),
-  Layer.provide(Logger.minimumLogLevel(LogLevel.Warning)),
+  Layer.provide(Layer.succeed(References.MinimumLogLevel, "Warn")),
   Layer.orDie
 )
 
 const address = Effect.map(RedisServer.RedisServer, ({ host, port }) => `${host}:${port}`)
 
-class Node extends Context.Tag("test/Node")<Node, RaftCache.RaftCache["Type"]>() {}
+class Node extends Context.Service<Node, RaftCache.RaftCache["Service"]>()("test/Node") {}
 
 const layerClient = Effect.map(address, (at) => RaftCache.layerClient({ at })).pipe(
-  Layer.unwrapEffect,
+  Layer.unwrap,
   Layer.merge(Layer.effect(Node, RaftCache.RaftCache)),
   Layer.provide(layerServer),
   Layer.orDie
@@ -49,7 +49,7 @@ export const layerCache: Layer.Layer<RaftCache.RaftCache> = Layer.suspend(
 
 /** Starts a server, which stops after the test. Returns its address. */
 export const serve = (nowMillis: () => number = Date.now): Promise<string> => {
-  const clock = Layer.setClock(MemoryNode.clockOf(nowMillis))
+  const clock = Layer.succeed(Clock.Clock, MemoryNode.clockOf(nowMillis))
   const runtime = ManagedRuntime.make(Layer.provide(layerServer, clock))
   onTestFinished(() => runtime.dispose())
   return runtime.runPromise(address)

@@ -23,8 +23,11 @@ const keepingFirst = (none: Snapshots): Snapshots => {
 }
 
 export const layer = (nodeId: string): Layer.Layer<Storage> =>
-  Layer.project(EphemeralStorage.layer(nodeId), Storage, Storage, (storage) => ({
-    ...storage,
-    recovered: { ...storage.recovered, bumpIndexTo: IndexBump.target(0, Date.UTC(2200)) },
-    snapshots: keepingFirst(storage.snapshots)
-  }))
+  Layer.effect(
+    Storage,
+    Storage.useSync((storage) => ({
+      ...storage,
+      recovered: { ...storage.recovered, bumpIndexTo: IndexBump.target(0, Date.UTC(2200)) },
+      snapshots: keepingFirst(storage.snapshots)
+    }))
+  ).pipe(Layer.provide(EphemeralStorage.layer(nodeId)))

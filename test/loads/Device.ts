@@ -67,6 +67,6 @@ export class Device {
   }
 
   #wait(seconds: number): Effect.Effect<void> {
-    return Effect.async((resume) => this.#time.later(seconds, () => resume(Effect.void)))
+    return Effect.callback((resume) => this.#time.later(seconds, () => resume(Effect.void)))
   }
 }

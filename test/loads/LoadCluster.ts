@@ -99,7 +99,7 @@ export class LoadCluster {
     return this.#world.recorder.hash
   }
 
-  node(nth: number): Node["Type"] {
+  node(nth: number): Node["Service"] {
     return this.members[nth % this.members.length]!.node
   }
 
@@ -178,7 +178,7 @@ export class LoadCluster {
   }
 
   #runOn<E>(machine: ClientHost, program: Effect.Effect<unknown, E, Scope.Scope>): void {
-    const running = Effect.matchCause(Scope.extend(program, machine.process!.scope), {
+    const running = Effect.matchCause(Scope.provide(program, machine.process!.scope), {
       onFailure: (cause) => void (this.#failure ??= Cause.pretty(cause)),
       onSuccess: () => {}
     })

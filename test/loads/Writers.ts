@@ -2,7 +2,7 @@
  * The clients of a load. Those of `connect` run its code. The others enter at `Node.write`, as the
  * Redis server does.
  */
-import { Deferred, Effect } from "effect"
+import { Clock, Deferred, Effect } from "effect"
 import * as LeaseKeeper from "../../src/access/leases/LeaseKeeper.js"
 import * as Client from "../../src/connect/client/Client.js"
 import * as Command from "../../src/contract/Command.js"
@@ -118,7 +118,7 @@ export const connect = (it: LoadCluster, first: number, holdsLease = false) => {
       const { access } = yield* Client.make({ requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS })
       client.write = (command, answer) => access.write(command, answer)
       if (!holdsLease) return
-      const keeper = yield* LeaseKeeper.make(access, undefined, yield* Effect.clock)
+      const keeper = yield* LeaseKeeper.make(access, undefined, yield* Clock.Clock)
       const name = LeaseNames.nameOf("lock")
       const lease = keeper.take({ name, permits: 1, ttlMillis: LEASE_MILLIS, mode: "Wait" })
       client.hasLease = yield* Effect.isSuccess(Deferred.await(lease.granted))

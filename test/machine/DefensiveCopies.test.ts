@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either, HashMap, Option } from "effect"
+import { HashMap, Option, Result } from "effect"
 import { runInNewContext } from "node:vm"
 import { copy } from "../../src/machine/DefensiveCopies.js"
 
@@ -11,7 +11,7 @@ const make = () => ({
   bytes: Uint8Array.of(1),
   buffer: Buffer.of(1),
   found: Option.some([1]),
-  result: Either.right([1])
+  result: Result.succeed([1])
 })
 
 describe("a copy", () => {
@@ -35,7 +35,7 @@ describe("a copy", () => {
     copied.bytes.fill(0)
     copied.buffer.fill(0)
     Option.getOrThrow(copied.found).pop()
-    Either.getOrThrow(copied.result).pop()
+    Result.getOrThrow(copied.result).pop()
     assert.deepStrictEqual(original, make())
   })
 

@@ -1,14 +1,15 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Either, Schema } from "effect"
+import { Result, Schema } from "effect"
+import { rulesOf } from "../../src/effect/Rules.js"
+import * as StateMachine from "../../src/effect/StateMachine.js"
 import * as LogCommand from "../../src/machine/LogCommand.js"
 import { Replica, Unsupported } from "../../src/machine/Replica.js"
-import * as StateMachine from "../../src/machine/StateMachine.js"
 
 /** Version 2 can also clear the list. */
 const make = (version: number) => {
   const { definition } = StateMachine.make({
     name: "list",
-    command: version === 1 ? Schema.Literal("add") : Schema.Literal("add", "clear"),
+    command: version === 1 ? Schema.Literal("add") : Schema.Literals(["add", "clear"]),
     initial: 0,
     apply: (count, command, at) => [command === "clear" ? 0 : count + 1, at.version],
     part: Schema.Int,
@@ -17,7 +18,7 @@ const make = (version: number) => {
     version,
     since: (command) => command === "clear" ? 2 : 1
   })
-  return new Replica(definition)
+  return new Replica(rulesOf(definition))
 }
 
 const members = ["n1", "n2"]
@@ -25,7 +26,7 @@ const members = ["n1", "n2"]
 const announcement = (member: string, version: number, machine = "list"): Uint8Array =>
   LogCommand.encode({ _tag: "Announcement", machine, member, version, members })
 
-const add = Either.getOrThrow(make(1).encode("add"))
+const add = Result.getOrThrow(make(1).encode("add"))
 
 describe("a new version of a state machine", () => {
   it("is in force as soon as all members know it", () => {
@@ -83,9 +84,9 @@ describe("a command that JSON cannot carry", () => {
       snapshot: (sum) => [sum],
       restore: ([sum = 0]) => sum
     })
-    const replica = new Replica(definition)
-    assert.isTrue(Either.isLeft(replica.encode({ add: NaN })))
-    const command = Either.getOrThrow(replica.encode({ add: 1 }))
+    const replica = new Replica(rulesOf(definition))
+    assert.isTrue(Result.isFailure(replica.encode({ add: NaN })))
+    const command = Result.getOrThrow(replica.encode({ add: 1 }))
     assert.deepStrictEqual(replica.apply(command, 1), { _tag: "Answered", answer: 1 })
   })
 })

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Layer, Logger, Schema } from "effect"
-import * as StateMachine from "../../src/machine/StateMachine.js"
+import * as StateMachine from "../../src/effect/StateMachine.js"
 import { freePort } from "../live/tcp/RawPeer.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
@@ -17,7 +17,7 @@ const Lowest = StateMachine.make({
 /** A snapshot is due after 64 MiB of commands. */
 const [COMMANDS, NOTE] = [17, "x".repeat(4 * 1024 * 1024)]
 
-it.scopedLive("a node whose state does not fit into a snapshot warns, and keeps its log", () =>
+it.live("a node whose state does not fit into a snapshot warns, and keeps its log", () =>
   Effect.gen(function*() {
     const peers = `n1=127.0.0.1:${yield* freePort}`
     const options = { id: "n1", peers, data: yield* temporaryFolder, requestTimeout: 60_000 }
@@ -25,7 +25,7 @@ it.scopedLive("a node whose state does not fit into a snapshot warns, and keeps 
     const warning = yield* Deferred.make<string>()
     const logger = Logger.make(({ message }) => {
       const text = String(message)
-      if (text.startsWith("No snapshot")) Deferred.unsafeDone(warning, Exit.succeed(text))
+      if (text.startsWith("No snapshot")) Deferred.doneUnsafe(warning, Exit.succeed(text))
     })
     yield* Effect.gen(function*() {
       for (let count = 0; count < COMMANDS; count++) yield* Lowest.submit({ note: NOTE })
@@ -33,7 +33,7 @@ it.scopedLive("a node whose state does not fit into a snapshot warns, and keeps 
       assert.strictEqual((yield* Lowest.status).snapshotIndex, 0)
       yield* Lowest.submit({ price: 5, note: "" })
     }).pipe(
-      Effect.provide(Layer.provide(node, Logger.replace(Logger.defaultLogger, logger)))
+      Effect.provide(Layer.provide(node, Logger.layer([logger])))
     )
     assert.strictEqual(yield* Effect.provide(Lowest.read((lowest) => lowest), node), 5)
   }))

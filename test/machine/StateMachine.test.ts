@@ -1,7 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Effect, Exit, Layer, Schema, TestClock } from "effect"
+import { Cause, Effect, Exit, Layer, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { join } from "node:path"
-import * as StateMachine from "../../src/machine/StateMachine.js"
+import * as StateMachine from "../../src/effect/StateMachine.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 import { PATIENT } from "../Patient.js"
 import { freePorts } from "../process/Cluster.js"
@@ -90,7 +91,7 @@ describe("a state machine of an application", () => {
     assert.throws(() => StateMachine.make({ ...Counter.definition, version: 0 }), RangeError)
   })
 
-  it.scopedLive("is the same on all nodes of a cluster, also after a restart", () =>
+  it.live("is the same on all nodes of a cluster, also after a restart", () =>
     Effect.gen(function*() {
       const folder = yield* temporaryFolder
       const ports = yield* Effect.promise(() => freePorts(3))

@@ -1,8 +1,8 @@
 /** `command` gives the replies of Redis: blocking commands wait, and PUBLISH counts. */
 import { Effect, Fiber } from "effect"
-import { afterEach, describe, expect, it, onTestFinished } from "vitest"
-import * as Direct from "../../src/api/Direct.js"
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest"
 import { RaftCache } from "../../src/index.js"
+import * as CallTimer from "../../src/live/CallTimer.js"
 import type { RaftCache as PromiseCache, ReadOptions } from "../../src/promise/index.js"
 import { connect, open, openMemory } from "../../src/promise/index.js"
 import { serve } from "../entrances/Connected.js"
@@ -69,9 +69,11 @@ describe.each([
 
   it("finds an item that has come since the last poll, when its own timeout ends", async () => {
     const { cache, send } = await start()
+    const timers = vi.spyOn(CallTimer, "ofFiber")
+    onTestFinished(() => timers.mockRestore())
     let expire = () => {}
-    const timer = (_: number, work: () => void) => (expire = work, () => {})
-    const waiting = cache.command(["BLPOP", "k", 5], { [Direct.timer]: timer } as ReadOptions)
+    timers.mockReturnValueOnce((_, work) => (expire = work, () => {}))
+    const waiting = cache.command(["BLPOP", "k", 5])
     await send("RPUSH k a")
     expire()
     expect(await waiting).toEqual(["k", "a"])
@@ -168,8 +170,8 @@ it.each([
     const contents = RaftCache.command(wordsOf(list), { bytes: true })
     yield* RaftCache.command(wordsOf(fill))
     const before = yield* contents
-    const fiber = yield* Effect.fork(RaftCache.command(wordsOf(pop)))
-    yield* Effect.yieldNow()
+    const fiber = yield* Effect.forkChild(RaftCache.command(wordsOf(pop)))
+    yield* Effect.yieldNow
     yield* Fiber.interrupt(fiber)
     expect(yield* contents).toEqual(before)
   }).pipe(Effect.provide(RaftCache.layerMemory), Effect.runPromise))

@@ -80,7 +80,7 @@ describe("a function runs in the context of its caller", () => {
     }))
 })
 
-it.scopedLive("the timers, sockets and log of a node have nobody's context", () =>
+it.live("the timers, sockets and log of a node have nobody's context", () =>
   Effect.gen(function*() {
     const data = yield* temporaryFolder
     const peers = `n1=127.0.0.1:${yield* freePort}`

@@ -114,7 +114,7 @@ it("failing does not undo an earlier failing", async () => {
 
 it("the error of a schema stays short for a long key and a long value", async () => {
   const long = "x".repeat(50_000)
-  const colors = RaftCache.collection(Schema.Literal("red", "green"), { prefix: "color:" })
+  const colors = RaftCache.collection(Schema.Literals(["red", "green"]), { prefix: "color:" })
   const error = await Effect.runPromise(
     Effect.provide(Effect.flip(colors.set(long, long as never)), RaftCache.layerMemory)
   )

@@ -1,5 +1,5 @@
 /** What errors and the log tell an application: a hint is right or absent, and no noise. */
-import { Effect, Layer, Logger, LogLevel, ManagedRuntime } from "effect"
+import { Effect, Layer, ManagedRuntime, References } from "effect"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -81,7 +81,7 @@ it("a refusal reaches the caller, or else the log", async () => {
   const node = ManagedRuntime.make(
     RedisServer.layer({ host: "127.0.0.1", port: 0, usersFile }).pipe(
       Layer.provideMerge(RaftCache.layerMemory),
-      Layer.provide(Logger.minimumLogLevel(LogLevel.None))
+      Layer.provide(Layer.succeed(References.MinimumLogLevel, "None"))
     )
   )
   onTestFinished(() => node.dispose().then(() => rmSync(folder, { recursive: true })))

@@ -1,5 +1,5 @@
 /** Many calls of one process that change the same keys. */
-import { Deferred, Effect, Fiber, Option, Schema } from "effect"
+import { Deferred, Effect, Option, Schema } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 import { Connection } from "../../src/connect/client/Connection.js"
@@ -95,11 +95,11 @@ it("an interrupted modify has no effect, even while its fiber still runs a final
     const counters = Effects.collection(Schema.Number, { prefix: "n:" })
     yield* counters.set("a", 0)
     const mayEnd = yield* Deferred.make<void>()
-    const fiber = yield* Effect.fork(
+    const fiber = yield* Effect.forkChild(
       Effect.ensuring(counters.modify("a", () => 100), Deferred.await(mayEnd))
     )
-    yield* Effect.yieldNow()
-    yield* Fiber.interruptFork(fiber)
+    yield* Effect.yieldNow
+    fiber.interruptUnsafe()
     const count = yield* counters.modify("a", next)
     yield* Deferred.succeed(mayEnd, undefined)
     expect(count).toEqual(Option.some(1))

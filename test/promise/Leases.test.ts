@@ -16,7 +16,7 @@ let transaction: RaftCache["transaction"]
 
 beforeAll(async () => {
   const calls = Calls.make(
-    await runtime.runtime(),
+    await runtime.context(),
     new PendingCalls(await runtime.runPromise(ofService))
   )
   lease = Leases.make(calls)

@@ -5,7 +5,7 @@ import { readdirSync, statSync } from "node:fs"
 import { join } from "node:path"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as NodeFolder from "../../src/cli/NodeFolder.js"
-import * as StateMachine from "../../src/machine/StateMachine.js"
+import * as StateMachine from "../../src/effect/StateMachine.js"
 import type { Options } from "../../src/promise/index.js"
 import { open, openMemory } from "../../src/promise/index.js"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
@@ -85,7 +85,7 @@ describe("a peer port that other machines could reach", () => {
         )
     )
 
-  it.scopedLive.each<readonly [object, boolean]>([
+  it.live.each<readonly [object, boolean]>([
     [{ redis: { port: 0, password: "words" } }, true],
     [{ protectedMode: true, redis: { port: 0, protectedMode: false } }, true],
     [{ secret: "s".repeat(32) }, false],
@@ -100,7 +100,7 @@ describe("a peer port that other machines could reach", () => {
       )
   )
 
-  it.scopedLive("is refused for a state machine, too", () =>
+  it.live("is refused for a state machine, too", () =>
     Effect.gen(function*() {
       const counter = StateMachine.layer(Counter, alone(yield* temporaryFolder, { bind }))
       assert.include(yield* refusalOf(counter), "Give all nodes a secret")
@@ -108,7 +108,7 @@ describe("a peer port that other machines could reach", () => {
 })
 
 describe("the data folder", () => {
-  it.scopedLive("has no file that all users can read, even if it existed before", () =>
+  it.live("has no file that all users can read, even if it existed before", () =>
     Effect.gen(function*() {
       const data = yield* temporaryFolder
       yield* run(alone(data, {}), "always")
@@ -117,7 +117,7 @@ describe("the data folder", () => {
       assert.isEmpty(files.filter((name) => (statSync(join(data, name)).mode & 0o007) !== 0))
     }))
 
-  it.scopedLive("is not begun empty inside or above the data of its node", () =>
+  it.live("is not begun empty inside or above the data of its node", () =>
     Effect.gen(function*() {
       const above = yield* temporaryFolder
       const data = join(above, "old")
@@ -129,7 +129,7 @@ describe("the data folder", () => {
       }
     }))
 
-  it.scopedLive("may be beside old data, or inside that of another node or cluster", () =>
+  it.live("may be beside old data, or inside that of another node or cluster", () =>
     Effect.gen(function*() {
       const above = yield* temporaryFolder
       const data = join(above, "node.old")
@@ -143,7 +143,7 @@ describe("the data folder", () => {
 })
 
 describe("a cluster whose log has the sync mode everysec", () => {
-  it.scopedLive("returns to always if no option asks for it", () =>
+  it.live("returns to always if no option asks for it", () =>
     Effect.gen(function*() {
       const data = yield* temporaryFolder
       yield* run(alone(data, { sync: "everysec" }), "everysec")

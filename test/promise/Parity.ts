@@ -61,7 +61,7 @@ export const messages: Without<keyof typeof Effects.Messages, keyof Promises.Mes
 /** The modules of the package, so that a new one is not forgotten. */
 export const modules: Without<
   keyof typeof Effects,
-  "Keys" | "Lease" | "Messages" | "RaftCache" | "RedisServer" | "StateMachine"
+  "Keys" | "Lease" | "Messages" | "RaftCache" | "RedisServer" | "StateMachine" | `layer${string}`
 > = true
 
 export const options: Without<keyof Effects.RaftCache.Options, keyof Promises.Options> = true

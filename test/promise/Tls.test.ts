@@ -30,7 +30,7 @@ const opened = (options: Options) =>
   )
 
 describe.runIf(Certificates.hasOpenssl)("an embedded node with TLS", () => {
-  it.scopedLive("serves clients, and a node that joins", () =>
+  it.live("serves clients, and a node that joins", () =>
     Effect.gen(function*() {
       const { n1, n2, port, tls } = yield* setting
       yield* opened(n1)
@@ -39,7 +39,7 @@ describe.runIf(Certificates.hasOpenssl)("an embedded node with TLS", () => {
       assert.strictEqual(yield* Effect.promise(() => joined.get("key")), "value")
     }))
 
-  it.scopedLive("does not start with a wrong file, and makes no data folder", () =>
+  it.live("does not start with a wrong file, and makes no data folder", () =>
     Effect.gen(function*() {
       const { n1, port, tls } = yield* setting
       const redis = { port, tls: { ...tls, certFile: tls.keyFile } }

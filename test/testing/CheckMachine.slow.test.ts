@@ -1,14 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { HashMap, Option, Schema } from "effect"
-import * as StateMachine from "../../src/machine/StateMachine.js"
+import * as StateMachine from "../../src/effect/StateMachine.js"
 import { CheckFailure } from "../../src/sim/Check.js"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
-const Owner = Schema.Literal("ann", "bob")
+const Owner = Schema.Literals(["ann", "bob"])
 const Transfer = Schema.Struct({
   from: Owner,
   to: Owner,
-  amount: Schema.Int.pipe(Schema.between(1, 9))
+  amount: Schema.Int.pipe(Schema.check(Schema.isBetween({ minimum: 1, maximum: 9 })))
 })
 type Accounts = HashMap.HashMap<string, number>
 
@@ -29,7 +29,7 @@ const definition: StateMachine.Definition<
     const paid = HashMap.set(accounts, from, balanceOf(accounts, from) - amount)
     return [HashMap.set(paid, to, balanceOf(paid, to) + amount), "done"]
   },
-  part: Schema.Tuple(Schema.String, Schema.Int),
+  part: Schema.Tuple([Schema.String, Schema.Int]),
   snapshot: HashMap.entries,
   restore: HashMap.fromIterable
 }
@@ -77,7 +77,7 @@ describe("a check of a state machine", () => {
     ["apply uses the clock of its node", { apply: (state) => [state, String(Date.now())] }],
     ["apply uses Math.random", { apply: (state) => [state, String(Math.random())] }],
     ["No snapshot of the state machine", {
-      part: Schema.Tuple(Schema.String, Schema.Number),
+      part: Schema.Tuple([Schema.String, Schema.Number]),
       snapshot: (state) => [...state, ["limit", Infinity]]
     }],
     ["restore does not return the state", {

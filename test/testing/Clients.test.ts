@@ -11,7 +11,7 @@ describe("an application that runs as a client", () => {
       { clients: 1 },
       Effect.gen(function*() {
         const counting = Effect.replicateEffect(Effect.delay(increment, "100 millis"), 60)
-        const counted = yield* Effect.fork(ClusterTest.on("c1", counting))
+        const counted = yield* Effect.forkChild(ClusterTest.on("c1", counting))
         for (const node of (yield* ClusterTest.ClusterTest).nodes) {
           yield* ClusterTest.crash(node)
           yield* Effect.sleep("2 seconds")
@@ -38,7 +38,7 @@ describe("an application that runs as a client", () => {
     ))
 
   it("runs on the clients only, again after a restart, and its finalizers only on `stop`", () => {
-    const application = Layer.scopedDiscard(
+    const application = Layer.effectDiscard(
       Effect.acquireRelease(increment, () => Effect.orDie(increment))
     )
     const settled = Effect.delay(ClusterTest.on("n1", increment), "1 second")

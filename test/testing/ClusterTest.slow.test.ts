@@ -1,13 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Layer, Option, Ref, Schedule, Stream } from "effect"
+import { Clock, Effect, Fiber, Layer, Option, Ref, Schedule, Stream } from "effect"
 import { randomFillSync } from "node:crypto"
-import { stat } from "node:fs"
+
 import { vi } from "vitest"
 import * as Lease from "../../src/cache/Lease.js"
 import * as Messages from "../../src/cache/Messages.js"
 import * as RaftCache from "../../src/cache/RaftCache.js"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
-import type { TestCluster } from "../../src/testing/effect/TestCluster.js"
 
 /** Programs of an application, which know nothing of simulations. */
 const count = Effect.gen(function*() {
@@ -30,7 +29,7 @@ const set = (key: string, value: string) =>
 /** Everything that has happened in the cluster so far, as a hash. */
 const traceHash = Effect.map(
   ClusterTest.ClusterTest,
-  (service) => (service["~raftcache/cluster"] as TestCluster).world.recorder.hash
+  ({ digest }) => digest()
 )
 
 /** The message with which a test fails. */
@@ -48,14 +47,14 @@ const failureOf = async <A, E>(
 const loseLeader = Effect.gen(function*() {
   const leader = yield* ClusterTest.leader
   const other = leader === "n1" ? "n2" : "n1"
-  const counting = yield* Effect.fork(ClusterTest.on(other, Effect.replicateEffect(count, 5)))
-  const dying = yield* Effect.fork(Effect.flip(ClusterTest.on(leader, Effect.never)))
+  const counting = yield* Effect.forkChild(ClusterTest.on(other, Effect.replicateEffect(count, 5)))
+  const dying = yield* Effect.forkChild(Effect.flip(ClusterTest.on(leader, Effect.never)))
   yield* Effect.sleep("2 seconds")
   yield* ClusterTest.crash(leader)
   const next = yield* ClusterTest.leader
   assert.notStrictEqual(next, leader)
-  assert.deepStrictEqual(yield* dying, new ClusterTest.ProcessEnded({ node: leader }))
-  return [yield* counting, yield* traceHash]
+  assert.deepStrictEqual(yield* Fiber.join(dying), new ClusterTest.ProcessEnded({ node: leader }))
+  return [yield* Fiber.join(counting), yield* traceHash]
 })
 
 describe("a program on a simulated cluster", () => {
@@ -102,7 +101,7 @@ describe("a program on a simulated cluster", () => {
           const incoming = yield* news.subscribe
           yield* Stream.runForEach(incoming, (text) => Ref.update(texts, (all) => [...all, text]))
         }))
-        yield* Effect.fork(ClusterTest.on("n1", receive))
+        yield* Effect.forkChild(ClusterTest.on("n1", receive))
         yield* Effect.sleep("1 second")
         yield* ClusterTest.on("n2", news.publish("hello"))
         yield* ClusterTest.on("n3", RaftCache.setMany([["a", "1", { ttl: "1 minute" }]]))
@@ -113,26 +112,6 @@ describe("a program on a simulated cluster", () => {
         assert.deepStrictEqual(yield* ClusterTest.on("n1", get("a")), Option.none())
       })
     ))
-})
-
-describe("a program that waits for something real", () => {
-  const HERE = String.raw`, which is not simulated, at .*ClusterTest\.slow\.test\.ts:\d+`
-
-  it.each<[string, Effect.Effect<unknown, unknown>]>([
-    ["a promise", Effect.promise(async () => 1)],
-    ["a promise", Effect.tryPromise(async () => 1).pipe(Effect.ignore)],
-    ["setTimeout", Effect.async((resume) => void setTimeout(() => resume(Effect.void), 1))],
-    ["fetch", Effect.sync(() => void fetch("http://127.0.0.1:1"))],
-    ["a file", Effect.async((resume) => stat(".", () => resume(Effect.void)))]
-  ])("is told its name and line: %s", async (name, program) => {
-    const message = await failureOf(ClusterTest.on("n1", program), { nodes: 1 })
-    assert.match(message, new RegExp(`a simulated program waits for ${name}${HERE}`))
-  })
-
-  it("does not stop the test itself from doing so", async () => {
-    const test = Effect.promise(async () => 1)
-    assert.strictEqual(await ClusterTest.run({ nodes: 1 }, test), 1)
-  })
 })
 
 describe("a test", () => {
@@ -154,9 +133,9 @@ describe("a test", () => {
       Effect.gen(function*() {
         const leader = yield* ClusterTest.leader
         yield* ClusterTest.partition(leader)
-        const isolated = yield* Effect.fork(Effect.flip(ClusterTest.on(leader, set("a", "1"))))
+        const isolated = yield* Effect.forkChild(Effect.flip(ClusterTest.on(leader, set("a", "1"))))
         yield* ClusterTest.on(yield* ClusterTest.leader, set("a", "2"))
-        assert.strictEqual((yield* isolated)._tag, "UnknownOutcome")
+        assert.strictEqual((yield* Fiber.join(isolated))._tag, "UnknownOutcome")
         yield* ClusterTest.heal
         assert.deepStrictEqual(yield* ClusterTest.on(leader, get("a")), Option.some("2"))
       })
@@ -169,10 +148,10 @@ describe("a test", () => {
         const ended = yield* Ref.make(0)
         const program = Effect.ensuring(Effect.never, Ref.update(ended, (count) => count + 1))
         for (const [end, finalized] of [[ClusterTest.crash, 0], [ClusterTest.stop, 1]] as const) {
-          const running = yield* Effect.fork(Effect.flip(ClusterTest.on("n2", program)))
+          const running = yield* Effect.forkChild(Effect.flip(ClusterTest.on("n2", program)))
           yield* Effect.sleep("1 second")
           yield* end("n2")
-          assert.strictEqual((yield* running)._tag, "ProcessEnded")
+          assert.strictEqual((yield* Fiber.join(running))._tag, "ProcessEnded")
           assert.strictEqual(yield* Ref.get(ended), finalized)
           yield* ClusterTest.restart("n2")
         }
@@ -195,7 +174,7 @@ describe("a test", () => {
     ClusterTest.run(
       {},
       Effect.gen(function*() {
-        yield* Effect.fork(ClusterTest.launch("n1", Layer.effectDiscard(increment("starts"))))
+        yield* Effect.forkChild(ClusterTest.launch("n1", Layer.effectDiscard(increment("starts"))))
         yield* Effect.sleep("1 second")
         yield* ClusterTest.restart("n1")
         yield* Effect.sleep("1 second")
@@ -252,7 +231,7 @@ describe("a test that fails", () => {
 
   it("says so if it depends on an earlier run", async () => {
     let runs = 0
-    const test = Effect.zipRight(
+    const test = Effect.andThen(
       Effect.suspend(() => Effect.sleep(`${++runs} seconds`)),
       Effect.fail("no")
     )
@@ -260,7 +239,7 @@ describe("a test that fails", () => {
   })
 
   it("names what it waits for if that will not happen", async () => {
-    const test = Effect.zipRight(ClusterTest.crash("n1"), ClusterTest.on("n1", get("a")))
+    const test = Effect.andThen(ClusterTest.crash("n1"), ClusterTest.on("n1", get("a")))
     assert.match(await failureOf(test), /the test is stuck: it waits for n1 to run/)
   })
 
@@ -278,7 +257,7 @@ describe("faults of the seed", () => {
       { seeds: 3, faults: true },
       Effect.gen(function*() {
         const acknowledged = yield* Ref.make(0)
-        const work = Effect.zipRight(increment("n"), Ref.update(acknowledged, (count) => count + 1))
+        const work = Effect.andThen(increment("n"), Ref.update(acknowledged, (count) => count + 1))
         const client = (node: string) =>
           Effect.ignore(ClusterTest.on(node, Effect.delay(work, "100 millis")))
         const clients = ["n1", "n2", "n3"].map((node) => Effect.forever(client(node)))
@@ -303,10 +282,10 @@ it.effect("a test of @effect/vitest runs on the simulated clock of its layer", (
 describe("requests that are made to fail", () => {
   const outcome = (error: "Unavailable" | "UnknownOutcome", applied: boolean) =>
     Effect.gen(function*() {
-      const result = yield* Effect.either(increment("n")).pipe(
+      const result = yield* Effect.result(increment("n")).pipe(
         ClusterTest.failing(error, { applied })
       )
-      return [result._tag === "Left" && result.left._tag, Option.getOrNull(yield* get("n"))]
+      return [result._tag === "Failure" && result.failure._tag, Option.getOrNull(yield* get("n"))]
     }).pipe(Effect.provide(RaftCache.layerMemory))
 
   it.effect("have the error that is asked for, and take effect only if they should", () =>

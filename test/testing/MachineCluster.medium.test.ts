@@ -1,7 +1,7 @@
 import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schedule, Schema } from "effect"
 import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as StateMachine from "../../src/machine/StateMachine.js"
+import * as StateMachine from "../../src/effect/StateMachine.js"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
 
 /** Tickets: who asks with the same id again gets the same number. */
@@ -55,7 +55,7 @@ describe("a cluster that replicates a state machine of the application", () => {
   })
 
   it("runs an application that uses it, under the faults of the seed", () => {
-    const application = Layer.scopedDiscard(
+    const application = Layer.effectDiscard(
       Effect.forkScoped(
         Effect.forEach(["x", "y", "z"], (id) => Effect.delay(draw(id), "1 second"))
       )

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Either, Option } from "effect"
+import { Deferred, Effect, Option, Result } from "effect"
 import { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
 import type { Lease } from "../../../src/access/leases/LeaseRequest.js"
 import * as NodeAccess from "../../../src/access/node/NodeAccess.js"
@@ -57,7 +57,7 @@ const make = () => {
 const resultOf = <A, E>(deferred: Deferred.Deferred<A, E>) =>
   Option.map(
     Effect.runSync(Deferred.poll(deferred)),
-    (exit) => Either.merge(Effect.runSync(Effect.either(exit)))
+    (exit) => Result.merge(Effect.runSync(Effect.result(exit)))
   )
 
 const tokenOf = ({ granted }: Lease) => Option.getOrUndefined(resultOf(granted))

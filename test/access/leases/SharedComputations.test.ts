@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, FiberId, Option, TestClock } from "effect"
+import { Clock, Deferred, Effect, Fiber, Option } from "effect"
+import { TestClock } from "effect/testing"
 import type { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
 import type { Refusal } from "../../../src/access/leases/LeaseRequest.js"
 import type { Work } from "../../../src/access/leases/SharedComputations.js"
@@ -26,41 +27,45 @@ const callers = (isApplied: boolean, isStoredAt = Infinity) =>
       compute: () => Effect.succeed(of("computed")),
       look: () =>
         Effect.map(
-          Effect.delay(TestClock.currentTimeMillis, 10),
+          Effect.delay(Clock.currentTimeMillis, 10),
           (now) => now < isStoredAt ? Option.none() : Option.some(of("stored"))
         )
     }
-    const all = yield* Effect.forkAll(Array.from({ length: 40 }, () => computations.get(work)))
+    const all = yield* Effect.forkChild(
+      Effect.all(Array.from({ length: 40 }, () => computations.get(work)), {
+        concurrency: "unbounded"
+      })
+    )
     const resultsAfter = (millis: number) =>
       Effect.gen(function*() {
         yield* TestClock.adjust(millis)
-        return Option.isNone(yield* Fiber.poll(all)) ? [] : [...new Set(yield* Fiber.join(all))]
+        return all.pollUnsafe() === undefined ? [] : [...new Set(yield* Fiber.join(all))]
       })
     return resultsAfter
   })
 
 describe("callers of one key", () => {
-  it.scoped("wait for one timeout if the request for the claim gets no answer", () =>
+  it.effect("wait for one timeout if the request for the claim gets no answer", () =>
     Effect.gen(function*() {
       expect(yield* (yield* callers(false))(300)).toEqual(["computed"])
     }))
 
-  it.scoped("wait beyond the timeout while another process holds the claim", () =>
+  it.effect("wait beyond the timeout while another process holds the claim", () =>
     Effect.gen(function*() {
       expect(yield* (yield* callers(true))(4_000)).toEqual([])
     }))
 
-  it.scoped("need one look together if the value has arrived meanwhile", () =>
+  it.effect("need one look together if the value has arrived meanwhile", () =>
     Effect.gen(function*() {
       expect(yield* (yield* callers(true, 15))(30)).toEqual(["stored"])
     }))
 })
 
-it.scoped("a caller that is overdue takes a result that has expired before it could look", () =>
+it.effect("a caller that is overdue takes a result that has expired before it could look", () =>
   Effect.gen(function*() {
     const grants: Array<Deferred.Deferred<number, Refusal>> = []
     const take = () => {
-      grants.push(Deferred.unsafeMake(FiberId.none))
+      grants.push(Deferred.makeUnsafe())
       return { granted: grants.at(-1) }
     }
     const keeper = { take, release: () => {} } as unknown as LeaseKeeper
@@ -74,7 +79,9 @@ it.scoped("a caller that is overdue takes a result that has expired before it co
         Effect.delay(Effect.sync(() => ({ value: `${++count}`, text: `${count}` })), 100),
       look: () => Effect.succeedNone
     }
-    const all = yield* Effect.forkAll([computations.get(work), computations.get(work)])
+    const all = yield* Effect.forkChild(
+      Effect.all([computations.get(work), computations.get(work)], { concurrency: "unbounded" })
+    )
     for (const at of [0, 1]) {
       yield* TestClock.adjust(1)
       yield* Deferred.succeed(grants[at]!, at)

@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { Effect, Logger, LogLevel } from "effect"
+import { Clock, Effect, References } from "effect"
 import * as LeaseKeeper from "../../../src/access/leases/LeaseKeeper.js"
 import { makeStore } from "../../../src/access/node/LocalStore.js"
 import * as NodeAccess from "../../../src/access/node/NodeAccess.js"
@@ -11,7 +11,7 @@ import { Node } from "../../../src/node/Node.js"
 it.live("a node applies a renewal before earlier writes, and a release after them", () =>
   Effect.gen(function*() {
     const node = yield* Node
-    const applied = yield* Effect.async<ReadonlyArray<string>>((resume) => {
+    const applied = yield* Effect.callback<ReadonlyArray<string>>((resume) => {
       const names: Array<string> = []
       const write = (name: string, command: Command.Command): void =>
         node.write(Command.encode(command), () => {
@@ -22,14 +22,17 @@ it.live("a node applies a renewal before earlier writes, and a release after the
       write("renewal", { _tag: "RenewLeases", process: 1, released: [] })
     })
     assert.deepStrictEqual(applied, ["renewal", "write", "release"])
-  }).pipe(Effect.provide(RaftCache.layerMemory), Logger.withMinimumLogLevel(LogLevel.None)))
+  }).pipe(
+    Effect.provide(RaftCache.layerMemory),
+    Effect.provideService(References.MinimumLogLevel, "None")
+  ))
 
-it.scoped("a node expects renewals from its own request to its close, but not during a trial", () =>
+it.effect("a node expects renewals from its own request to its close, but not during a trial", () =>
   Effect.gen(function*() {
     const store = makeStore()
     const { isExpected } = Machine.urgency(store)
     const access = { ...NodeAccess.make({} as never, store), name: () => "n1", write: () => {} }
-    const keeper = yield* LeaseKeeper.make(access, store, yield* Effect.clock)
+    const keeper = yield* LeaseKeeper.make(access, store, yield* Clock.Clock)
     store.leases.loadProcess(1, "n2", 1)
     assert.isFalse(isExpected())
     keeper.take({ name: "own", ttlMillis: 1_000, permits: 1, mode: "Wait" })

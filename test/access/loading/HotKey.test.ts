@@ -1,6 +1,6 @@
 /** The work for the callers of one key grows only with their number, also if writes are slow. */
 import { expect, it, vi } from "@effect/vitest"
-import { Effect, Either } from "effect"
+import { Clock, Effect, Result } from "effect"
 import { Binding } from "../../../src/cache/cached/Binding.js"
 import * as Settings from "../../../src/cache/cached/Settings.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
@@ -35,8 +35,8 @@ const slowCache = (staleFor: "1m" | undefined) =>
     const access = Object.create(requests.access, { write: { value: write } })
     const binding = new Binding(
       { ...requests, access },
-      yield* Effect.clock,
-      Either.getOrThrow(settings)
+      yield* Clock.Clock,
+      Result.getOrThrow(settings)
     )
     const call = {
       mayAbort: true,
@@ -70,7 +70,7 @@ const slowCache = (staleFor: "1m" | undefined) =>
 const scenario = (
   name: string,
   staleFor: "1m" | undefined,
-  test: (cache: Effect.Effect.Success<ReturnType<typeof slowCache>>) => Promise<number>
+  test: (cache: Effect.Success<ReturnType<typeof slowCache>>) => Promise<number>
 ) =>
   it.live(`${name} take linear time`, () =>
     Effect.gen(function*() {

@@ -1,5 +1,5 @@
 /** The races between a loader and the invalidations that its process has yet to deliver. */
-import { Effect, Either, Exit } from "effect"
+import { Clock, Effect, Exit, Latch, Result } from "effect"
 import { expect, it, vi } from "vitest"
 import { Unsent } from "../../../src/access/loading/Unsent.js"
 import { Binding } from "../../../src/cache/cached/Binding.js"
@@ -15,12 +15,12 @@ const setUp = Effect.gen(function*() {
   const requests = yield* Requests.ofService
   const loads: Array<(value: string) => void> = []
   const held = { isOn: false, answers: [] as Array<() => void> }
-  const delivery = Effect.unsafeMakeLatch()
+  const delivery = Latch.makeUnsafe()
   const unsent = new Unsent({
     fork: Effect.runFork,
     send: () => delivery.whenOpen(requests.write(Requests.call("del", "p:1")))
   })
-  const settings = Either.getOrThrow(Settings.check({ prefix: "p:", ttl: "1h", load: () => {} }))
+  const settings = Result.getOrThrow(Settings.check({ prefix: "p:", ttl: "1h", load: () => {} }))
   const misses = vi.fn<(measure: string) => void>()
   const binding = new Binding(
     {
@@ -34,7 +34,7 @@ const setUp = Effect.gen(function*() {
           (result) => held.isOn ? held.answers.push(() => answer(result)) : answer(result)
         )
     },
-    yield* Effect.clock,
+    yield* Clock.Clock,
     { ...settings, failsIfUnavailable: true },
     () => (measure) => measure === "misses" && misses(measure)
   )
@@ -58,13 +58,13 @@ const setUp = Effect.gen(function*() {
     load: (value: string) => soon(() => loads.shift()).then((answer) => answer(value)),
     begun: () => soon(() => loads[0]),
     fail: () => unsent.add({ _tag: "Keys", keys: ["p:1" as Key] }, () => {}),
-    deliver: () => (delivery.unsafeOpen(), soon(() => unsent.deliveries > 0))
+    deliver: () => (delivery.openUnsafe(), soon(() => unsent.deliveries > 0))
   }
 })
 
 const scenario = (
   name: string,
-  test: (made: Effect.Effect.Success<typeof setUp>) => Promise<void>
+  test: (made: Effect.Success<typeof setUp>) => Promise<void>
 ) =>
   it(`${name}`, () =>
     Effect.runPromise(Effect.provide(

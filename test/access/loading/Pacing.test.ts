@@ -1,6 +1,7 @@
 /** The bounds and periods by which loading caches spread their work, and stop waiting. */
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, TestClock } from "effect"
+import { Clock, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import type { Answer, WriteOutcome } from "../../../src/access/Access.js"
 import { Alarms } from "../../../src/access/loading/Alarms.js"
 import { Batches } from "../../../src/access/loading/Batches.js"
@@ -110,7 +111,7 @@ describe("the fills of a loading cache", () => {
   })
 })
 
-it.scoped.each([
+it.effect.each([
   { hasLeader: false, awaitsStart: false, isQueued: false, millis: 100 },
   { hasLeader: false, awaitsStart: true, isQueued: false, millis: 1_000 },
   { hasLeader: true, awaitsStart: false, isQueued: false, millis: 1_000 },
@@ -126,7 +127,7 @@ it.scoped.each([
         ...given,
         hasLeader: () => hasLeader,
         access: { read: (_, __, answer) => void probes.push(answer) },
-        clock: yield* Effect.clock
+        clock: yield* Clock.Clock
       })
       outages.watch(() => ended++, given.isQueued)
       yield* TestClock.adjust(given.millis - 1)

@@ -13,7 +13,7 @@ const make = () => {
   const unsent = new Unsent({
     fork: Effect.runFork,
     send: (invalidation) =>
-      Effect.async<void, { _tag: string }>((resume) =>
+      Effect.callback<void, { _tag: string }>((resume) =>
         void sends.push({
           invalidation,
           end: (_tag) => resume(_tag === undefined ? Effect.void : Effect.fail({ _tag }))

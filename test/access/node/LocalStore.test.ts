@@ -10,18 +10,19 @@ import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
 import * as Uses from "../../../src/kv/store/Uses.js"
 import * as FeatureLevel from "../../../src/raft/FeatureLevel.js"
 import { Writer } from "../../../src/wire/RespReply.js"
+import { realClock } from "../../Clocks.js"
 import { textOf } from "../../wire/ReplyText.js"
 
 /** A store with the keys a, b and c. The clock of its log stands still. */
 const make = (policy: MemoryPolicy.Settings["policy"]) => {
   const time = { passedMillis: 0, startMillis: 1e12 }
-  const clock = Object.assign(Clock.make(), {
-    unsafeCurrentTimeMillis: () => time.startMillis + time.passedMillis,
-    unsafeCurrentTimeNanos: () => BigInt(5e6 + time.passedMillis) * 1_000_000n
+  const clock = realClock({
+    currentTimeMillisUnsafe: () => time.startMillis + time.passedMillis,
+    monotonicTimeNanosUnsafe: () => BigInt(5e6 + time.passedMillis) * 1_000_000n
   })
   const store = LocalStore.LocalStore.pipe(
     Effect.provide(LocalStore.layer({ ...MemoryPolicy.defaults, policy, samples: 64 })),
-    Effect.withClock(clock),
+    Effect.provideService(Clock.Clock, clock),
     Effect.runSync
   )
   const write = (...words: Array<string>) => {

@@ -1,3 +1,5 @@
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Layer, Schema, Scope } from "effect"
 import {
   ClusterSchema,
   Entity,
@@ -9,10 +11,9 @@ import {
   ShardId,
   Sharding,
   ShardingConfig
-} from "@effect/cluster"
-import { Rpc } from "@effect/rpc"
-import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Schema, Scope, TestClock } from "effect"
+} from "effect/cluster"
+import { Rpc } from "effect/rpc"
+import { TestClock } from "effect/testing"
 import { vi } from "vitest"
 import { layerMessageStorage, layerRunnerStorage } from "../../../src/adapters/effect/Cluster.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
@@ -45,7 +46,7 @@ const shards = (...ids: ReadonlyArray<number>) => ids.map((id) => ShardId.make("
 const provided = Effect.provide(layerCache)
 
 describe("the storage of runners", () => {
-  it.scoped("lets one runner lock a shard, until it releases it or is cut off", () =>
+  it.effect("lets one runner lock a shard, until it releases it or is cut off", () =>
     Effect.gen(function*() {
       const [one, other] = [yield* another, yield* another]
       assert.deepStrictEqual(yield* one.acquire(ann.address, shards(1, 2)), shards(1, 2))
@@ -58,7 +59,7 @@ describe("the storage of runners", () => {
       assert.deepStrictEqual(yield* other.acquire(bob.address, shards(1)), shards(1))
     }).pipe(provided))
 
-  it.scoped("holds no lock after its layer is closed", () =>
+  it.effect("holds no lock after its layer is closed", () =>
     Effect.gen(function*() {
       const closed = yield* Effect.scoped(
         Effect.tap(another, (storage) => storage.acquire(ann.address, shards(1)))
@@ -68,7 +69,7 @@ describe("the storage of runners", () => {
       assert.deepStrictEqual(yield* other.acquire(bob.address, shards(1, 2)), shards(1, 2))
     }).pipe(provided))
 
-  it.scoped("knows the runners that renew their registration", () =>
+  it.effect("knows the runners that renew their registration", () =>
     Effect.gen(function*() {
       const [one, other] = [yield* another, yield* another]
       const ids = [yield* one.register(ann, true), yield* other.register(bob, true)]
@@ -93,7 +94,7 @@ describe("a runner that was killed", () => {
     ClusterTest.on(
       node,
       Effect.gen(function*() {
-        const storage = yield* Scope.extend(another, yield* Scope.make())
+        const storage = yield* Scope.provide(another, yield* Scope.make())
         yield* RaftCache.ready
         const locked = yield* storage.acquire(who.address, shards(...ids))
         return locked.map(({ id }) => id)
@@ -115,7 +116,7 @@ describe("a runner that was killed", () => {
       })
     ))
 
-  it.scoped("does not lock a shard that goes to another runner while it asks", () =>
+  it.effect("does not lock a shard that goes to another runner while it asks", () =>
     Effect.gen(function*() {
       const { leases, local, write } = yield* Requests.ofService
       const { node, store } = local!
@@ -168,7 +169,7 @@ describe("Effect Cluster on the cache", () => {
     return { Add: ({ payload }) => Effect.sync(() => sum += payload.by) }
   }))
 
-  it.scopedLive("processes each persisted message of an entity once", () =>
+  it.live("processes each persisted message of an entity once", () =>
     Effect.gen(function*() {
       const counter = (yield* Counter.client)("a")
       assert.strictEqual(yield* counter.Add({ id: "1", by: 2 }), 2)

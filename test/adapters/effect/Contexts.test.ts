@@ -1,28 +1,26 @@
-import { PersistedQueue } from "@effect/experimental"
-import { KeyValueStore } from "@effect/platform"
 import { describe, it } from "@effect/vitest"
 import { Effect, Layer, ManagedRuntime, Schema } from "effect"
+import { KeyValueStore, PersistedQueue } from "effect/persistence"
 import { afterAll, beforeAll } from "vitest"
-import { layerPersistedQueueStore } from "../../../src/adapters/effect/Experimental.js"
-import { layerKeyValueStore } from "../../../src/adapters/effect/Platform.js"
+import { layerKeyValueStore, layerRedis } from "../../../src/index.js"
 import { layerCache } from "../../entrances/Connected.js"
 import { check } from "../../entrances/Contexts.js"
 
 const runtime = ManagedRuntime.make(
   Layer.merge(
     layerKeyValueStore({ prefix: "kv:" }),
-    Layer.provide(PersistedQueue.layer, layerPersistedQueueStore({ prefix: "q:" }))
+    Layer.provide(PersistedQueue.layer, Layer.provide(PersistedQueue.layerStoreRedis(), layerRedis))
   ).pipe(Layer.provide(layerCache))
 )
 
-beforeAll(() => runtime.runtime())
+beforeAll(() => runtime.context())
 afterAll(() => runtime.dispose())
 
 describe("a caller of an adapter keeps its AsyncLocalStorage context", () => {
   it("while it waits for others that modify the same value", () =>
     check(["change", "after"], (name, here) =>
       runtime.runPromise(Effect.gen(function*() {
-        const texts = (yield* KeyValueStore.KeyValueStore).forSchema(Schema.String)
+        const texts = yield* KeyValueStore.KeyValueStore
         yield* texts.set("shared", "")
         yield* texts.modify("shared", (text) => (here("change"), text + name))
         here("after")

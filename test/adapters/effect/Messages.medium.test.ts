@@ -1,19 +1,26 @@
 /**
  * The contract of the `MessageStorage` of Effect Cluster. Its own one in memory meets it, and ours.
  */
-import type { Envelope, Reply } from "@effect/cluster"
-import { EntityAddress, MessageStorage, ShardId, Snowflake } from "@effect/cluster"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option, Schema, TestClock } from "effect"
+import { Effect, Option, Result } from "effect"
+import type { Envelope, Reply } from "effect/cluster"
+import { EntityAddress, MessageStorage, ShardId, Snowflake } from "effect/cluster"
+import { TestClock } from "effect/testing"
 import * as MessageInbox from "../../../src/adapters/effect/MessageInbox.js"
 import { makeEncoded } from "../../../src/adapters/effect/MessageStore.js"
 import type { Request } from "../../../src/adapters/effect/StoredRequest.js"
-import * as RaftCache from "../../../src/cache/RaftCache.js"
+import * as CollectionCalls from "../../../src/cache/CollectionCalls.js"
 import { layerCache } from "../../entrances/Connected.js"
 
 const address = { shardId: { group: "default", id: 1 }, entityType: "Mail", entityId: "a" }
 
-const request = (requestId: string): Envelope.Request.Encoded => ({
+const entity = EntityAddress.make({
+  shardId: ShardId.make("default", 1),
+  entityType: address.entityType as never,
+  entityId: address.entityId as never
+})
+
+const request = (requestId: string): Envelope.PartialRequestEncoded => ({
   _tag: "Request",
   requestId,
   address,
@@ -25,25 +32,31 @@ const request = (requestId: string): Envelope.Request.Encoded => ({
 const confirmation = (id: string, requestId: string, replyId: string) =>
   ({ _tag: "AckChunk", id, requestId, replyId, address }) as const
 
-const chunk = (id: string, requestId: string, sequence = 0, value = 1): Reply.ChunkEncoded<never> =>
+const chunk = (id: string, requestId: string, sequence = 0, value = 1): Reply.ChunkEncoded =>
   ({ _tag: "Chunk", id, requestId, sequence, values: [value] }) as never
 
-const exit = (id: string, requestId: string, value = 7): Reply.WithExitEncoded<never> =>
+const exit = (id: string, requestId: string, value = 7): Reply.WithExitEncoded =>
   ({ _tag: "WithExit", id, requestId, exit: { _tag: "Success", value } }) as never
 
 const save = (
   storage: MessageStorage.Encoded,
-  envelope: Envelope.Envelope.Encoded,
+  envelope: Envelope.Encoded,
   { deliverAt = null, primaryKey = null }: {
     readonly deliverAt?: number | null
     readonly primaryKey?: string | null
   } = {}
 ) => storage.saveEnvelope({ envelope, primaryKey, deliverAt })
 
+/** The storage in memory returns a request only once, unless it is reset. */
+const REQUEST_IDS = ["1", "2", "9", "10", "11"].map((id) => Snowflake.Snowflake(id))
+
 /** The ids of the unprocessed messages of shard 1, each with that of the last reply to it. */
 const unprocessed = (storage: MessageStorage.Encoded, now = 0) =>
   Effect.map(
-    storage.unprocessedMessages(["default:1"], now),
+    Effect.andThen(
+      storage.resetRequests(REQUEST_IDS),
+      storage.unprocessedMessages(["default:1"], now)
+    ),
     (found) =>
       found.map(({ envelope, lastSentReply }) => [
         envelope._tag === "Request" ? envelope.requestId : envelope.id,
@@ -56,12 +69,12 @@ describe.each([
     "in memory",
     Effect.provide(
       Effect.map(MessageStorage.MemoryDriver, ({ encoded }) => encoded),
-      MessageStorage.MemoryDriver.Default
+      MessageStorage.MemoryDriver.layer
     )
   ],
   ["in the cache", makeEncoded({ prefix: "c:" })]
 ])("a storage of messages %s", (_, make) => {
-  it.scoped("returns a request until it has its result, which it keeps for duplicates", () =>
+  it.effect("returns a request until it has its result, which it keeps for duplicates", () =>
     Effect.gen(function*() {
       const storage = yield* make
       assert.deepInclude(yield* save(storage, request("1"), { primaryKey: "k" }), {
@@ -83,7 +96,7 @@ describe.each([
       )
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("returns a confirmation of a part of the result once, after its request", () =>
+  it.effect("returns a confirmation of a part of the result once, after its request", () =>
     Effect.gen(function*() {
       const storage = yield* make
       yield* save(storage, request("1"))
@@ -95,7 +108,7 @@ describe.each([
       assert.deepStrictEqual(yield* unprocessed(storage), [["1", "5"]])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("returns no chunk again once it, or a later one, is confirmed", () =>
+  it.effect("returns no chunk again once it, or a later one, is confirmed", () =>
     Effect.gen(function*() {
       const storage = yield* make
       yield* save(storage, request("1"))
@@ -105,7 +118,7 @@ describe.each([
       assert.deepStrictEqual(yield* storage.repliesFor(["1"]), [chunk("7", "1", 2)])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("finishes a request whose result JSON cannot represent", () =>
+  it.effect("finishes a request whose result JSON cannot represent", () =>
     Effect.gen(function*() {
       const storage = yield* make
       yield* save(storage, request("1"))
@@ -113,7 +126,7 @@ describe.each([
       assert.deepStrictEqual(yield* unprocessed(storage), [])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("takes a primary key of any length", () =>
+  it.effect("takes a primary key of any length", () =>
     Effect.gen(function*() {
       const storage = yield* make
       const long = "😀".repeat(20_000)
@@ -125,7 +138,7 @@ describe.each([
       assert.deepStrictEqual(tags, ["Success", "Success", "Duplicate"])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("keeps requests back until they are due, and then returns them oldest first", () =>
+  it.effect("keeps requests back until they are due, and then returns them oldest first", () =>
     Effect.gen(function*() {
       const storage = yield* make
       const week = 7 * 86_400_000
@@ -134,14 +147,14 @@ describe.each([
       yield* save(storage, request("11"))
       const idsAt = (now: number) =>
         TestClock.setTime(now).pipe(
-          Effect.zipRight(unprocessed(storage, now)),
+          Effect.andThen(unprocessed(storage, now)),
           Effect.map((found) => found.map(([id]) => id).join(" "))
         )
       const found = yield* Effect.forEach([999, 1_000, week - 1, week, 999], idsAt)
       assert.deepStrictEqual(found, ["11", "10 11", "10 11", "9 10 11", "11"])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("processes a request again when its replies are deleted", () =>
+  it.effect("processes a request again when its replies are deleted", () =>
     Effect.gen(function*() {
       const storage = yield* make
       yield* save(storage, request("1"))
@@ -150,25 +163,52 @@ describe.each([
       assert.deepStrictEqual(yield* unprocessed(storage), [["1", undefined]])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("deletes the requests to an entity", () =>
+  it.effect("keeps the replies if the last one is not the expected", () =>
     Effect.gen(function*() {
       const storage = yield* make
       yield* save(storage, request("1"))
-      yield* storage.clearAddress(EntityAddress.make({
-        shardId: ShardId.make("default", 1),
-        entityType: address.entityType as never,
-        entityId: address.entityId as never
-      }))
+      yield* storage.saveReply(exit("5", "1"))
+      const clear = (id: string) =>
+        Effect.andThen(
+          storage.clearReplies(Snowflake.Snowflake("1"), {
+            expectedReplyId: Snowflake.Snowflake(id)
+          }),
+          unprocessed(storage)
+        )
+      assert.deepStrictEqual([yield* clear("4"), yield* clear("5")], [[], [["1", undefined]]])
+    }).pipe(Effect.provide(layerCache)))
+
+  it.effect("finds the requests to an entity by their tag, and deletes those that have ended", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      yield* save(storage, request("1"))
+      yield* save(storage, { ...request("2"), tag: "parent" })
+      yield* storage.saveReply(exit("5", "2"))
+      const idsWith = (tag: string) =>
+        Effect.map(
+          storage.requestsForAddress({ address: entity, tag }),
+          (found) => found.map(({ requestId }) => requestId)
+        )
+      assert.deepStrictEqual([yield* idsWith("Send"), yield* idsWith("parent")], [["1"], ["2"]])
+      const all = { entityType: "Mail", completedBefore: Infinity, limit: 10 }
+      assert.strictEqual(yield* storage.deleteProcessed(all), 1)
+      assert.deepStrictEqual([yield* idsWith("Send"), yield* idsWith("parent")], [["1"], []])
+    }).pipe(Effect.provide(layerCache)))
+
+  it.effect("deletes the requests to an entity", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      yield* save(storage, request("1"))
+      yield* storage.clearAddress(entity)
       assert.deepStrictEqual(yield* unprocessed(storage), [])
     }).pipe(Effect.provide(layerCache)))
 })
 
 describe("a storage of messages in the cache", () => {
-  it.scoped("refuses a second result and a second chunk in one place, as the SQL storage does", () =>
+  it.effect("refuses a second result and a second chunk in one place, as the SQL storage does", () =>
     Effect.gen(function*() {
       const storage = yield* makeEncoded({ prefix: "c:" })
-      const isSaved = (reply: Reply.ReplyEncoded<never>) =>
-        Effect.isSuccess(storage.saveReply(reply))
+      const isSaved = (reply: Reply.Encoded) => Effect.isSuccess(storage.saveReply(reply))
       yield* save(storage, request("1"))
       const replies = [
         chunk("2", "1", 0),
@@ -182,7 +222,7 @@ describe("a storage of messages in the cache", () => {
       assert.deepStrictEqual(yield* storage.repliesFor(["1"]), [replies[0], replies[2]])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("keeps a reply once that a runner saves again after an unknown outcome", () =>
+  it.effect("keeps a reply once that a runner saves again after an unknown outcome", () =>
     Effect.gen(function*() {
       const storage = yield* makeEncoded({ prefix: "c:" })
       yield* save(storage, request("1"))
@@ -191,7 +231,7 @@ describe("a storage of messages in the cache", () => {
       assert.deepStrictEqual(yield* storage.repliesFor(["1"]), [replies[1], replies[3]])
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("forgets a request a day after its result", () =>
+  it.effect("forgets a request a day after its result", () =>
     Effect.gen(function*() {
       const storage = yield* makeEncoded({ prefix: "c:" })
       const again = Effect.map(save(storage, request("3"), { primaryKey: "k" }), ({ _tag }) => _tag)
@@ -204,7 +244,7 @@ describe("a storage of messages in the cache", () => {
       assert.strictEqual(yield* again, "Success")
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("does not look at requests that are due much later, or are for other shards", () =>
+  it.effect("does not look at requests that are due much later, or are for other shards", () =>
     Effect.gen(function*() {
       let looks = 0
       const counted = (stored: Request): Request =>
@@ -214,8 +254,14 @@ describe("a storage of messages in the cache", () => {
             return Reflect.get(target, name)
           }
         })
-      const schema = Schema.transform(Schema.Any, Schema.Any, { decode: counted, encode: (a) => a })
-      const inbox = MessageInbox.make(RaftCache.collection(schema, { prefix: "c:request:" }))
+      const schema = {
+        encode: Result.succeed,
+        decode: (data: unknown) => Result.succeed(counted(data as Request))
+      }
+      const converter = CollectionCalls.converterOf(() => schema, undefined, {
+        prefix: "c:request:"
+      })
+      const inbox = MessageInbox.make(CollectionCalls.fromConverter<Request>(converter))
       const storage = yield* makeEncoded({ prefix: "c:" })
       const elsewhere = { ...address, shardId: { group: "default", id: 2 } }
       yield* save(storage, request("1"))
@@ -228,7 +274,7 @@ describe("a storage of messages in the cache", () => {
       assert.strictEqual(looks, 0)
     }).pipe(Effect.provide(layerCache)))
 
-  it.scoped("lets the next runner of a shard read the messages that the last one has read", () =>
+  it.effect("lets the next runner of a shard read the messages that the last one has read", () =>
     Effect.gen(function*() {
       const [one, other] = [
         yield* makeEncoded({ prefix: "c:" }),

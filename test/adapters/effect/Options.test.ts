@@ -1,8 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Layer } from "effect"
 import * as Cluster from "../../../src/adapters/effect/Cluster.js"
-import * as Experimental from "../../../src/adapters/effect/Experimental.js"
-import * as Platform from "../../../src/adapters/effect/Platform.js"
 import type * as RaftCache from "../../../src/cache/RaftCache.js"
 import { layerCache } from "../../entrances/Connected.js"
 
@@ -15,7 +13,7 @@ const refusalOf = (layer: Layer.Layer<never, never, RaftCache.RaftCache>) =>
 type MakeLayer = (options: never) => Layer.Layer<never, never, RaftCache.RaftCache>
 
 describe("the options of an adapter", () => {
-  const layers: Record<string, MakeLayer> = { ...Cluster, ...Experimental, ...Platform }
+  const layers: Record<string, MakeLayer> = { ...Cluster }
 
   it.effect.each(Object.keys(layers))(
     "are refused if they are wrong: %s",
@@ -32,8 +30,8 @@ describe("the options of an adapter", () => {
   it.effect("are refused if a duration is invalid", () =>
     Effect.map(
       refusalOf(
-        Experimental.layerPersistedQueueStore({ prefix: "q:", rememberIds: "an hour" as never })
+        Cluster.layerMessageStorage({ prefix: "q:", keepFinished: "an hour" as never })
       ),
-      (message) => assert.include(message, `rememberIds: "an hour" is not a duration`)
+      (message) => assert.include(message, `keepFinished: "an hour" is not a duration`)
     ))
 })

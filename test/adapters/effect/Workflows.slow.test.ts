@@ -1,6 +1,8 @@
 /**
- * Durable workflows of `@effect/workflow`, on the storage in memory of Effect Cluster and on ours.
+ * Durable workflows of `effect/workflow`, on the storage in memory of Effect Cluster and on ours.
  */
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Duration, Effect, Layer, Option, Result, Schedule, Schema, Stream } from "effect"
 import {
   ClusterWorkflowEngine,
   MessageStorage,
@@ -9,10 +11,8 @@ import {
   RunnerStorage,
   Sharding,
   ShardingConfig
-} from "@effect/cluster"
-import { assert, describe, it } from "@effect/vitest"
-import { Activity, DurableClock, Workflow } from "@effect/workflow"
-import { Duration, Effect, Either, Layer, Option, Schedule, Schema, Stream } from "effect"
+} from "effect/cluster"
+import { Activity, DurableClock, Workflow } from "effect/workflow"
 import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.js"
 import * as Keys from "../../../src/cache/Keys.js"
 import * as MemoryNode from "../../../src/cache/node/MemoryNode.js"
@@ -20,7 +20,7 @@ import * as RaftCache from "../../../src/cache/RaftCache.js"
 import { layerCache } from "../../entrances/Connected.js"
 
 const workflowOf = (name: string) =>
-  Workflow.make({ name, payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
+  Workflow.make(name, { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
 
 const [Order, Payment] = [workflowOf("Order"), workflowOf("Payment")]
 
@@ -71,22 +71,22 @@ const makeShop = (storage: Storage) => {
     Effect.gen(function*() {
       const id = yield* Order.executionId(order)
       yield* eventually(Effect.sync(() => done.includes(name)))
-      yield* eventually(Effect.map(Order.poll(id), (result) => result?._tag === state))
+      yield* eventually(Effect.map(Order.poll(id), Option.exists(({ _tag }) => _tag === state)))
     })
-  const skip = (time: Duration.DurationInput) =>
-    Effect.sync(() => void (skippedMillis += Duration.toMillis(time)))
+  const skip = (time: Duration.Input) =>
+    Effect.sync(() => void (skippedMillis += Duration.toMillis(Duration.fromInputUnsafe(time))))
   return {
     done,
     skip,
-    begin: Effect.zipRight(Order.execute(order, { discard: true }), reach("confirm", "Suspended")),
+    begin: Effect.andThen(Order.execute(order, { discard: true }), reach("confirm", "Suspended")),
     finish: Effect.all([
       skip("2 days"),
       reach("pack", "Suspended"),
       skip("2 days"),
       reach("ship", "Complete")
     ]),
-    provide: <A, E>(test: Effect.Effect<A, E, Layer.Layer.Success<typeof layer>>) =>
-      Effect.withClock(Effect.provide(test, layer), clock)
+    provide: <A, E>(test: Effect.Effect<A, E, Layer.Success<typeof layer>>) =>
+      Effect.provideService(Effect.provide(test, layer), Clock.Clock, clock)
   }
 }
 
@@ -114,7 +114,9 @@ describe("a workflow in the cache", () => {
   /** For each key of the storage, whether it has a TTL. */
   const ttls = Effect.flatMap(
     keys,
-    Effect.forEach((key) => Effect.map(RaftCache.ttl(key), Option.exists(Duration.isFinite)))
+    Effect.forEach((key: string) =>
+      Effect.map(RaftCache.ttl(key), Option.exists(Duration.isFinite))
+    )
   )
 
   it.live("is kept with its children until keepFinished after its end", () => {
@@ -129,7 +131,7 @@ describe("a workflow in the cache", () => {
     }))
   })
 
-  it.live("loses the TTLs that a process of 6a32a0df gives to its finished requests", () => {
+  it.live("loses the TTLs of its finished requests while it runs", () => {
     const { begin, done, finish, provide } = makeShop(byDefault)
     return provide(Effect.gen(function*() {
       yield* begin
@@ -141,7 +143,7 @@ describe("a workflow in the cache", () => {
             const ttl = request.replies.length > 0 ? "1 day" : Infinity
             tx.set(`c:key:${request.primaryKey}`, id, { ttl })
             const own = requests.in(tx)
-            return Either.flatMap(
+            return Result.flatMap(
               own.get(id),
               (now) => own.set(id, Option.getOrThrow(now), { ttl })
             )

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Runtime, TestClock } from "effect"
+import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { Unsent } from "../../../src/access/loading/Unsent.js"
 import * as Replication from "../../../src/cache/Replication.js"
 import { NOTICE, PROGRESS } from "../../../src/connect/Protocol.js"
@@ -68,7 +69,7 @@ describe("a shed write", () => {
       const command = Command.encodeCall(Command.words("DEL", "n"))
       const unsent = new Unsent({
         send: () => Replication.replicate(stage.session.write, command, () => Effect.void),
-        fork: Runtime.runFork(yield* Effect.runtime())
+        fork: Effect.runForkWith(yield* Effect.context())
       })
       const reports: Array<string> = []
       unsent.add({ _tag: "Keys", keys: ["n" as Key] }, (what) => void reports.push(what))

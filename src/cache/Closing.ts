@@ -1,0 +1,23 @@
+/** Lets the refreshes of stale values finish before the layer of a client closes. */
+import { Effect, Exit } from "effect"
+import * as Wakeups from "../access/Wakeups.js"
+import type { Requests } from "./Requests.js"
+
+/** Lets a call fail by its own timeout, which also cancels its request. */
+export const MARGIN_MILLIS = 200
+
+/** Ends the streams and leases of the client, and waits for at most its `requestTimeout`. */
+export const drain = ({ alarms, intake, loading, timeoutMillis }: Requests): Effect.Effect<void> =>
+  Wakeups.callback<void>((resume) => {
+    const { refreshes, turns } = loading
+    const stop = (): void => {
+      cancelAlarm()
+      resume(Effect.sync(() => refreshes.cutOff()))
+    }
+    // In a later turn, in which the refresh for the last call may only begin.
+    const review = (): void => turns.first(() => refreshes.areAwaited || stop())
+    const cancelAlarm = alarms.after(timeoutMillis + MARGIN_MILLIS, stop)
+    refreshes.close(review)
+    intake.finish(Exit.void)
+    review()
+  })
