@@ -102,7 +102,7 @@ const common = {
 
 const modules = { ...common, chunkNames: "bundle/[name]-[hash]", format: "esm" }
 
-const EMPTY = join(aside, "empty.cjs")
+const NO_WEBSOCKETS = join(aside, "ws.js")
 
 /** Names stay, because users see them in errors and stacks. */
 const compact = { minifySyntax: true, minifyWhitespace: true }
@@ -112,7 +112,7 @@ const withEffect = {
   ...compact,
   sourcemap: process.argv.includes("--maps"),
   // The HTTP server of Effect imports it to serve WebSockets, which no bundled program does.
-  alias: { "ws": EMPTY }
+  alias: { "ws": NO_WEBSOCKETS }
 }
 
 /**
@@ -183,7 +183,7 @@ const takesCache = (module) => /^adapters\/(?!effect\/)/.test(module)
 const bundle = async () => {
   // It describes the main.js that the bundle replaces.
   rmSync(join(aside, "main.js.map"))
-  writeFileSync(EMPTY, "")
+  writeFileSync(NO_WEBSOCKETS, "export class WebSocket {}\nexport class WebSocketServer {}\n")
   await build({
     ...modules,
     ...withEffect,
@@ -211,7 +211,7 @@ const bundle = async () => {
     external: ["express-session", "next"],
     plugins: [builtinModules]
   })
-  rmSync(EMPTY)
+  rmSync(NO_WEBSOCKETS)
   for (const name of readdirSync(join(aside, "bundle"))) {
     const file = join(aside, "bundle", name)
     if (name.endsWith(".cjs")) writeFileSync(file, withWholeStrings(readFileSync(file, "utf8")))
