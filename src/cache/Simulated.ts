@@ -18,10 +18,13 @@ import {
 import * as Simulation from "../api/Simulation.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
 import * as SystemTime from "../live/SystemTime.js"
+import { VERSION } from "../live/Version.js"
+import type { Node } from "../node/Node.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
 import * as SeededRandom from "../service/SeededRandom.js"
 import * as Tasks from "../service/Tasks.js"
 import { Invalid } from "./CacheError.js"
+import type { Backend } from "./Requests.js"
 
 /** All members but `embed` are plain functions, because the caller may have another Effect. */
 export interface Process {
@@ -43,8 +46,17 @@ export interface Process {
   readonly network: (ports: ReadonlyArray<number>) => ClientNetwork["Service"]
   /** Provides the cache or the state machine from the node of this machine. */
   readonly embed: (valid: NodeOptions.Valid) => Layer.Layer<never, Invalid>
+  /** Like `embed`, for the cache in another copy of this release. Rejects with a message. */
+  readonly lend: (valid: NodeOptions.Valid) => Promise<Lent>
   /** `COPY` in the bundle of the simulator. */
   readonly copy: symbol
+  readonly version: string
+}
+
+/** The node of a simulated machine, as plain functions. */
+export interface Lent extends Pick<Backend, "access" | "hasLeader"> {
+  readonly node: Pick<Node["Service"], "changeMembers" | "status">
+  readonly close: () => Promise<void>
 }
 
 /** Differs between the copies of this module in the bundles. */
@@ -105,21 +117,26 @@ export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer
   )
 
 const OTHER_COPY =
-  "a simulation runs only the nodes of its own entry point, from its own copy of the package. " +
-  "Use simulate of raftcache/promise/testing for open, and ClusterTest of raftcache/testing for " +
-  "layers"
+  "the simulation is of another copy of raftcache, and cannot run this node. Install only one " +
+  "release. Test a state machine with the entry point for tests that belongs to its own, and not " +
+  "within an entry"
 
-/** Is `real`, unless it is built in a simulated process: then it uses the node of that machine. */
+/**
+ * Is `real`, unless it is built in a simulated process: then it uses the node of that machine. The
+ * bundles have a copy of this package each, and only `borrow` can use the node of another copy.
+ */
 export const orNode = <A, E>(
   valid: Result.Result<NodeOptions.Valid, Invalid>,
-  real: Layer.Layer<A, E>
+  real: Layer.Layer<A, E>,
+  borrow?: (simulated: Process, valid: NodeOptions.Valid) => Layer.Layer<never, Invalid>
 ): Layer.Layer<A, E | Invalid> =>
   Layer.suspend((): Layer.Layer<A, E | Invalid> => {
     const simulated = current()
     if (simulated === undefined) return real
-    if (simulated.copy !== COPY) {
-      return Layer.unwrap(Effect.fail(new Invalid({ message: OTHER_COPY })))
-    }
-    const embedded = Effect.map(Effect.fromResult(valid), simulated.embed)
+    const open = simulated.copy === COPY
+      ? simulated.embed
+      : simulated.version === VERSION && borrow?.bind(undefined, simulated)
+    if (!open) return Layer.unwrap(Effect.fail(new Invalid({ message: OTHER_COPY })))
+    const embedded = Effect.map(Effect.fromResult(valid), open)
     return within(simulated, Layer.unwrap(embedded) as Layer.Layer<A, Invalid>)
   })

@@ -53,8 +53,9 @@ const check = (change: MembersChange): Result.Result<Change, Invalid> =>
     }
   })
 
-const changeMembers =
-  (node: Node["Service"]) => (change: Change): Effect.Effect<number, WriteError> =>
+const send =
+  (node: Pick<Node["Service"], "changeMembers" | "status">) =>
+  (change: Change): Effect.Effect<number, WriteError> =>
     Wakeups.callback((resume) => {
       node.changeMembers(change, (outcome) => {
         switch (outcome._tag) {
@@ -71,6 +72,19 @@ const changeMembers =
         }
       })
     })
+
+/** The part of the service `RaftCache` that concerns the node itself. */
+export const membersOf = (
+  node: Pick<Node["Service"], "changeMembers" | "status">
+): Pick<CacheService.Service, "changeMembers" | "members" | "status"> => ({
+  status: Effect.sync(node.status),
+  members: Effect.sync(() => node.status().membership),
+  changeMembers: (change) =>
+    Traces.traced(
+      () => "RAFT MEMBERS",
+      Effect.flatMap(Effect.fromResult(check(change)), send(node))
+    )
+})
 
 /**
  * Offers the node's replica of the cache as the service `RaftCache`. `clock` is the clock of the
@@ -94,14 +108,8 @@ export const layer = (
       const monitor = yield* Monitor.current
       const cache = RaftCache.of({
         ...KeyRequests.make(requests),
-        status: Effect.sync(node.status),
+        ...membersOf(node),
         metrics: Effect.sync(() => monitor.metrics() + requests.loadFigures.metrics()),
-        members: Effect.sync(() => node.status().membership),
-        changeMembers: (change) =>
-          Traces.traced(
-            () => "RAFT MEMBERS",
-            Effect.flatMap(Effect.fromResult(check(change)), changeMembers(node))
-          ),
         stopped: yield* Lifetime.untilClosed(node.stopped),
         [CacheService.node]: requests
       })

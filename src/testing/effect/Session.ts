@@ -5,7 +5,8 @@
  */
 import { Clock, Context, Data, Deferred, Effect, Exit, Layer, Schedule, Scope } from "effect"
 import * as TestClocks from "../../api/TestClocks.js"
-import { layerClient } from "../../cache/Api.js"
+import { layerClient, RaftCache } from "../../cache/Api.js"
+import { tagOf } from "../../machine/Replicated.js"
 import type { Cluster, Internals, Process } from "../promise/Api.js"
 import * as Simulated from "../promise/ProcessEnded.js"
 
@@ -47,14 +48,14 @@ export class Session {
   readonly cluster: Cluster & Internals
   /** For the fibers of the test. */
   readonly clock: Clock.Clock = clockWith((sleep) => this.wait(sleep))
-  readonly #hasMachine: boolean
+  readonly #machine: string | undefined
   readonly #shared = new WeakMap<Process, Shared>()
   readonly #failed = Deferred.makeUnsafe<never>()
 
-  /** `hasMachine` says whether the nodes replicate a state machine instead of the cache. */
-  constructor(cluster: Cluster, hasMachine: boolean) {
+  /** `machine` is the name of the state machine, if the nodes replicate one. */
+  constructor(cluster: Cluster, machine: string | undefined) {
     this.cluster = cluster as Cluster & Internals
-    this.#hasMachine = hasMachine
+    this.#machine = machine
   }
 
   get hasFailed(): boolean {
@@ -161,7 +162,7 @@ export class Session {
     if (known !== undefined) return known
     const { cluster } = this
     const scope = Scope.makeUnsafe()
-    const isClient = !cluster.nodes.includes(process.name) && !this.#hasMachine
+    const isClient = !cluster.nodes.includes(process.name) && this.#machine === undefined
     const built = isClient
       ? Effect.retry(
         Layer.buildWithScope(layerClient(cluster.url), scope),
@@ -174,6 +175,15 @@ export class Session {
     const opened = Effect.runPromise(Effect.map(built, Context.omit(Layer.CurrentMemoMap)))
     const shared = { opened, scope, users: 0 }
     this.#shared.set(process, shared)
+    // A layer of the application that has other timeouts restarts the node, and closes this.
+    opened.then((context) => {
+      const { stopped } = this.#machine === undefined
+        ? Context.getUnsafe(context, RaftCache)
+        : Context.getUnsafe(context, tagOf(this.#machine))
+      Effect.runFork(stopped).addObserver((exit) =>
+        Exit.hasInterrupts(exit) && this.#shared.delete(process)
+      )
+    }, () => {})
     return shared
   }
 }
