@@ -1,5 +1,4 @@
 /** The calls (Call.ts) behind the functions of Values.ts, and behind `publish`. */
-import type { Clock } from "effect"
 import { Duration, Effect, Option, Result } from "effect"
 import type { Fetched } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
@@ -69,7 +68,6 @@ export const expire = (name: string, ttl: DurationInput): Call.Checked<boolean, 
 
 export const ttl = (
   requests: Requests.Requests,
-  clock: Clock.Clock,
   name: string
 ): Call.Checked<Option.Option<Duration.Duration>, ReadError> =>
   Result.map(Arguments.key(name), (key) => {
@@ -81,7 +79,7 @@ export const ttl = (
       begin: (_, reads, answer) => requests.readThen(query, reads ?? requests.reads, answer, true)
     }
     return Call.make(request, (fetched) => {
-      const nowMillis = Requests.nowOf(requests, fetched, clock)
+      const nowMillis = Requests.nowOf(requests, fetched)
       return Result.succeed(Option.map(
         Option.fromNullishOr(fetched.found[0]),
         ({ expiresAtMillis = Infinity }) =>

@@ -3,7 +3,7 @@
  * results of reads. Otherwise a `list.sort()` in the application would change one replica.
  *
  * Only the mutable containers of JavaScript are copied: arrays, plain objects, maps, sets, dates
- * and bytes, also within an `Option` or `Either`. Frozen objects and instances of other classes,
+ * and bytes, also within an `Option` or `Result`. Frozen objects and instances of other classes,
  * such as `HashMap`, count as immutable.
  */
 import { Option, Result } from "effect"

@@ -20,6 +20,7 @@ import type { RaftCache } from "../cache/CacheService.js"
 import * as Forms from "../cache/CallOptions.js"
 import * as Changes from "../cache/Changes.js"
 import * as RequestOptions from "../cache/RequestOptions.js"
+import * as Simulated from "../cache/Simulated.js"
 import * as EagerScheduler from "../live/EagerScheduler.js"
 import * as Aborts from "./Aborts.js"
 import type { PendingCalls } from "./PendingCalls.js"
@@ -70,11 +71,16 @@ export const compute = <A>(
 export const optionals = <A>(values: ReadonlyArray<Option.Option<A>>): Array<A | undefined> =>
   values.map(Option.getOrUndefined)
 
-/** The services of the effects that run before a cache is open, and after it is closed. */
-export const OUTSIDE: Context.Context<never> = Context.make(
-  Scheduler.Scheduler,
-  EagerScheduler.scheduler
-)
+/**
+ * The services of the effects that open and close a cache. Effect's own scheduler has the global
+ * `setImmediate`, which fake timers replace.
+ */
+export const outside = (): Context.Context<never> => {
+  const simulated = Simulated.current()
+  return simulated === undefined
+    ? Context.make(Scheduler.Scheduler, EagerScheduler.scheduler)
+    : Simulated.servicesOf(simulated)
+}
 
 /** Makes a scope. Every call of `close` resolves only when all finalizers have ended. */
 export const makeScope = (): {
@@ -85,7 +91,7 @@ export const makeScope = (): {
   let closed: Promise<void> | undefined
   return {
     scope,
-    close: () => closed ??= Effect.runPromiseWith(OUTSIDE)(Scope.close(scope, Exit.void))
+    close: () => closed ??= Effect.runPromiseWith(outside())(Scope.close(scope, Exit.void))
   }
 }
 

@@ -127,7 +127,7 @@ type Compute<A> = (signal: AbortSignal) => A | Promise<A>
 
 /** Makes a `getOrSet` that runs `effectOf` only if a direct read finds no fresh value. */
 export const getOrSet = <A, Options extends object | undefined>(
-  { clock, pending, requests, runUncounted }: Parts,
+  { pending, requests, runUncounted }: Parts,
   callOf: (key: string, options: Options) => Result.Result<GetOrSet.Call<A>, unknown>,
   effectOf: (
     key: string,
@@ -141,7 +141,7 @@ export const getOrSet = <A, Options extends object | undefined>(
     const call = callOf(key, Forms.own(given))
     return Result.isFailure(call)
       ? Option.none()
-      : GetOrSet.hitNow(requests, call.success, clock, options.reads)
+      : GetOrSet.hitNow(requests, call.success, options.reads)
   }
   return async (key, make, given) => {
     const hit = typeof make === "function" ? hitNow(key, given) : Option.none()

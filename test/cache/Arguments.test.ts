@@ -24,7 +24,7 @@ layer(RaftCache.layerMemory)("a call", (it) => {
         [setMany([["a", "1"]], { ttl: 1 }), "the TTL in each entry"],
         [within({ timeout: NaN })(cache.set("a", "1")), "timeout: NaN is not a duration"],
         [within(200)(cache.set("a", "1")), "the options are a number"],
-        [RaftCache.transaction((tx) => tx.set("a", "1") as never), "did not return an Either"],
+        [RaftCache.transaction((tx) => tx.set("a", "1") as never), "did not return a Result"],
         [Effect.scoped(Messages.channel({} as never).subscribe), "the channel is an object"]
       ]
       for (const [call, text] of calls) {

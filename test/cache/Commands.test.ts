@@ -9,11 +9,13 @@ layer(RaftCache.layerMemory)("a command with a long reply", (it) => {
   it.effect("lets other requests pass, and shows none of their writes", () =>
     Effect.gen(function*() {
       yield* RaftCache.command(["RPUSH", "long", ...ITEMS])
-      const reading = yield* Effect.forkChild(RaftCache.command(["LRANGE", "long", 0, -1]))
+      const reading = yield* Effect.forkChild(RaftCache.command(["LRANGE", "long", 0, -1]), {
+        startImmediately: true
+      })
       yield* RaftCache.ready
       yield* RaftCache.ready
       yield* RaftCache.command(["LSET", "long", -1, "changed"])
-      assert.isNull(reading.pollUnsafe())
+      assert.isUndefined(reading.pollUnsafe())
       assert.deepStrictEqual(yield* Fiber.join(reading), ITEMS)
     }))
 

@@ -16,7 +16,7 @@ const reads = [
   numbers.getOrSet("1", Effect.succeed(2))
 ] as const
 
-describe("a direct read of Effect 3", () => {
+describe("a direct read with Effect", () => {
   it.effect("is synchronous", () =>
     Effect.gen(function*() {
       yield* numbers.getOrSet("1", Effect.succeed(1))

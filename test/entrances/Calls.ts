@@ -1,6 +1,6 @@
 /**
  * One list of calls with their results, for every entrance to the embedded API: `raftcache`,
- * `raftcache/promise` and `raftcache/effect4`. Each test of an entrance calls them in this order,
+ * `raftcache/promise` and `raftcache`. Each test of an entrance calls them in this order,
  * on one cache, whose time is `START` and moves only by `Wait`.
  *
  * Results are given as `raftcache/promise` returns them. `simplify` converts those of the others.

@@ -77,7 +77,7 @@ describe("a command that JSON cannot carry", () => {
   it("is refused before it enters the log", () => {
     const { definition } = StateMachine.make({
       name: "sum",
-      command: Schema.Struct({ add: Schema.Number }),
+      command: Schema.Struct({ add: Schema.Number, note: Schema.optionalKey(Schema.Unknown) }),
       initial: 0,
       apply: (sum: number, { add }) => [sum + add, sum + add],
       part: Schema.Number,
@@ -85,7 +85,7 @@ describe("a command that JSON cannot carry", () => {
       restore: ([sum = 0]) => sum
     })
     const replica = new Replica(rulesOf(definition))
-    assert.isTrue(Result.isFailure(replica.encode({ add: NaN })))
+    assert.isTrue(Result.isFailure(replica.encode({ add: 1, note: NaN })))
     const command = Result.getOrThrow(replica.encode({ add: 1 }))
     assert.deepStrictEqual(replica.apply(command, 1), { _tag: "Answered", answer: 1 })
   })

@@ -176,7 +176,7 @@ it.each([
     expect(yield* contents).toEqual(before)
   }).pipe(Effect.provide(RaftCache.layerMemory), Effect.runPromise))
 
-it("with Effect 3, command refuses the options that it would not carry out", async () => {
+it("with Effect, command refuses the options that it would not carry out", async () => {
   const popping = RaftCache.command(["BLPOP", "k", 0], { timeout: 200 } as never)
   const error = await popping.pipe(
     Effect.flip,

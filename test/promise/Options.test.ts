@@ -41,7 +41,7 @@ describe("a misspelt option", () => {
 
   it("is refused by open", () => expect(open(misspelt)).rejects.toThrow(message))
 
-  it.live("is refused by the layers of Effect 3", () =>
+  it.live("is refused by the layers of Effect", () =>
     Effect.gen(function*() {
       assert.include(yield* refusalOf(RaftCache.layer(misspelt)), message)
       assert.include(yield* refusalOf(StateMachine.layer(Counter, misspelt)), message)
@@ -51,7 +51,9 @@ describe("a misspelt option", () => {
     const [fault, hint] = [{ fault: true } as never, `Did you mean "faults"?`]
     await expect(simulate(fault, () => {})).rejects.toThrow(hint)
     await expect(ClusterTest.run(fault, Effect.void)).rejects.toThrow(hint)
-    await expect(ClusterTest.run({ faults: "no" as never }, Effect.void)).rejects.toThrow("true or")
+    await expect(ClusterTest.run({ faults: "no" as never }, Effect.void)).rejects.toThrow(
+      "Pass true, or"
+    )
   })
 })
 
@@ -62,7 +64,7 @@ describe("an option that a call would not carry out", () => {
     await expect(cache.delete("a", { keepTtl: true } as never)).rejects.toThrow("no option keepTtl")
   })
 
-  it.live("is refused with Effect 3", () =>
+  it.live("is refused with Effect", () =>
     Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       const { message } = yield* Effect.flip(cache.set("a", "1", { timeout: 1 } as never))

@@ -177,7 +177,7 @@ describe("a caller that may have a deadline", () => {
       })
   )
 
-  it("waits a second in Effect 3", () =>
+  it("waits a second in Effect", () =>
     withSlowWrites(0, async ({ delay, url }) => {
       const { get } = RaftCache.cached({ ...OPTIONS, ttl: 3_600_000, load: Effect.succeed<number> })
       const runtime = ManagedRuntime.make(RaftCache.layerClient({ at: url }))

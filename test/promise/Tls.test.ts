@@ -1,4 +1,4 @@
-/** Embedded nodes with TLS. The layer of Effect 3 has its tests in test/redis/tls. */
+/** Embedded nodes with TLS. The layer of Effect has its tests in test/redis/tls. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { existsSync } from "node:fs"

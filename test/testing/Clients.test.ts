@@ -59,8 +59,8 @@ describe("an application that runs as a client", () => {
   it("has its requests and their replies in the description of a failure", async () => {
     const test = Effect.andThen(ClusterTest.on("c2", increment), Effect.fail("wrong"))
     const error = await ClusterTest.run({ clients: 2 }, test).catch((error) => error)
-    assert.match(error.message, /client 2 asks n\d \(request \d+\): .*incrby n 1$/m)
-    assert.match(error.message, /n\d answers client 2 \(request \d+\): 1$/m)
+    assert.match(error.message, /c2 asks n\d: .*incrby n 1$/m)
+    assert.match(error.message, /n\d answers c2: 1$/m)
   })
 
   it("refuses a number of clients that makes no sense", async () => {

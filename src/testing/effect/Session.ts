@@ -121,6 +121,11 @@ export class Session {
     }))
   }
 
+  /** Connects the client of a process, which a test may cut off before its first program. */
+  connect(name: string): Promise<unknown> {
+    return this.cluster.on(name, (process) => this.#sharedIn(process).opened)
+  }
+
   /** Runs the application in a process. If it fails, the test fails. */
   launch(name: string, application: Layer.Layer<never, unknown, unknown>): void {
     this.cluster.launch(name, async (process) => {
