@@ -2,17 +2,36 @@
 import * as fc from "fast-check"
 import { it, type TestOptions } from "vitest"
 
-type Arbitraries<Values> = { readonly [Key in keyof Values]: fc.Arbitrary<Values[Key]> }
-
 /** A test that `check` neither throws nor returns false, for values of all `arbitraries`. */
-export const itHolds = <Values extends ReadonlyArray<unknown> | [] | Record<string, unknown>>(
+export const itHolds = <Values extends [unknown, ...Array<unknown>]>(
   name: string,
-  arbitraries: Arbitraries<Values>,
+  arbitraries: { readonly [At in keyof Values]: fc.Arbitrary<Values[At]> },
   check: (values: Values) => boolean | void,
-  { fastCheck, ...options }: TestOptions & { readonly fastCheck?: fc.Parameters<[Values]> } = {}
+  options: number | TestOptions & { readonly fastCheck?: fc.Parameters<NoInfer<Values>> } = {}
 ): void => {
-  const all: fc.Arbitrary<unknown> = Array.isArray(arbitraries)
-    ? fc.tuple(...arbitraries)
-    : fc.record<unknown>(arbitraries)
-  it(name, options, () => fc.assert(fc.property(all as fc.Arbitrary<Values>, check), fastCheck))
+  const { fastCheck, ...own } = typeof options === "number" ? { timeout: options } : options
+  // The last argument of a predicate is the context of fast-check.
+  const property = fc.property<Values>(
+    ...arbitraries,
+    (...all) => check(all.slice(0, -1) as Values)
+  )
+  it(name, own, () => fc.assert(property, fastCheck))
+}
+
+/** The smallest value that was found for which `holds` is false. */
+export const counterexampleOf = async <A>(
+  arbitrary: fc.Arbitrary<A>,
+  holds: (value: A) => Promise<boolean>,
+  parameters: fc.Parameters<[A]>
+): Promise<A | undefined> => {
+  let last: A | undefined
+  const property = fc.property(arbitrary, async (value) => {
+    if (await holds(value)) return true
+    last = value
+    return false
+  })
+  await fc.assert(property, parameters).catch((error: unknown) => {
+    if (last === undefined) throw error
+  })
+  return last
 }

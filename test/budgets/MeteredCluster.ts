@@ -18,7 +18,6 @@ import * as SeededRandom from "../../src/service/SeededRandom.js"
 import * as DiskLayer from "../../src/sim/disk/DiskLayer.js"
 import { SimDisk } from "../../src/sim/disk/SimDisk.js"
 import * as Chooser from "../../src/sim/engine/Chooser.js"
-import * as DeadFibers from "../../src/sim/engine/DeadFibers.js"
 import { SimClock } from "../../src/sim/engine/SimClock.js"
 import { SimScheduler } from "../../src/sim/engine/SimScheduler.js"
 import { NO_NODE } from "../../src/sim/engine/Timeline.js"
@@ -57,7 +56,6 @@ export class MeteredCluster {
   constructor() {
     onTestFinished(() => {
       for (const scheduler of this.#schedulers) scheduler.kill()
-      DeadFibers.release()
     })
     // Hashing all bytes for the trace would take most of the time.
     this.#world.recorder.mixBytes = () => {}

@@ -75,7 +75,7 @@ describe("the live layers retain few objects and timers", () => {
         yield* RawPeer.introduce(peer, Handshake.hello(RawPeer.identity("n2"), "n1"))
         peer.socket.end()
         yield* peer.closed
-        yield* Queue.takeAll(node.introduced)
+        yield* Queue.clear(node.introduced)
       }))
       yield* visit
       const load = () => Effect.runPromise(Effect.repeat(visit, { times: ROUNDS }))

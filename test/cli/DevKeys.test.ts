@@ -1,5 +1,5 @@
 import { afterEach, assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 import type { DevCluster } from "../../src/cli/DevCluster.js"
 import * as DevKeys from "../../src/cli/DevKeys.js"
 
@@ -17,6 +17,6 @@ it.live("h reconnects all nodes, also before any other key and without a leader"
     const running = yield* Effect.forkChild(DevKeys.run(cluster).pipe(Effect.scoped))
     yield* Effect.yieldNow
     for (const key of ["h", "q"]) process.stdin.emit("keypress", key, { name: key })
-    yield* running
+    yield* Fiber.join(running)
     assert.deepStrictEqual(members.map(({ isCutOff }) => isCutOff), [false, false, false])
   }))

@@ -34,7 +34,7 @@ const refusalOf = <A, E extends { readonly message: string }>(
 
 const target = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {
-    const given = yield* Flags.given(argv, CommandFlags.operate)
+    const given = yield* Effect.fromResult(Flags.given(argv, CommandFlags.operate))
     return yield* Target.of(yield* Flags.read(CommandFlags.operate, given), given)
   })
 

@@ -18,7 +18,7 @@ const logOf = (statuses: Array<object>, isFull = () => false, meters = {}) =>
     const state = () => ({ log: { last: 9 }, snapshots: {} })
     const lines: Array<string> = []
     const logger = Logger.make(({ logLevel, message }) =>
-      lines.push(`${logLevel.label} ${message}`)
+      lines.push(`${logLevel.toUpperCase()} ${message}`)
     )
     yield* Layer.build(Alarms.layerOf({
       timeMillis: 10_000,
@@ -31,7 +31,7 @@ const logOf = (statuses: Array<object>, isFull = () => false, meters = {}) =>
     )
     yield* TestClock.adjust("2 minutes")
     return lines
-  })
+  }).pipe(Effect.scoped)
 
 describe("a follower that cannot catch up", () => {
   it.effect("is logged once although its rates change, and again when that has ended", () =>

@@ -38,7 +38,8 @@ const enter = (at: Member, ...others: ReadonlyArray<Member>) =>
     while (joining.pollUnsafe() === undefined) {
       yield* Effect.promise(() => new Promise(setImmediate))
       const next = (yield* Clock.currentTimeMillis) + JoinCluster.RETRY_MILLIS
-      if ((yield* TestClock.sleeps()).pipe((all) => [...all].includes(next))) {
+      const { sleeps } = yield* TestClock.testClockWith((clock) => Effect.sync(clock.stateUnsafe))
+      if (sleeps.some(([millis]) => millis === next)) {
         yield* TestClock.setTime(next)
       }
     }

@@ -7,7 +7,9 @@ import { Node } from "../../src/node/Node.js"
 /** A follower whose log ends at entry 100. `opened` tells that it has read its data folder. */
 const starting = Effect.gen(function*() {
   const lines: Array<string> = []
-  const logger = Logger.make(({ logLevel, message }) => lines.push(`${logLevel.label} ${message}`))
+  const logger = Logger.make(({ logLevel, message }) =>
+    lines.push(`${logLevel.toUpperCase()} ${message}`)
+  )
   const attach = yield* Effect.provide(
     StartProgress.begin,
     Logger.layer([logger])

@@ -36,7 +36,9 @@ describe("the alarm of a node", () => {
 
   it.live("does not ring when its scope is closed, even if it is set again", () =>
     Effect.gen(function*() {
-      const { rung, set } = yield* Effect.scoped(Effect.tap(make, (alarm) => alarm.set(1)))
+      const { rung, set } = yield* Effect.scoped(
+        Effect.tap(make, (alarm) => Effect.sync(() => alarm.set(1)))
+      )
       yield* later
       set(1)
       yield* later

@@ -1,13 +1,14 @@
 import { assert, it } from "@effect/vitest"
-import { Effect, HashMap, Logger, Option } from "effect"
+import { Effect, Logger, References } from "effect"
 import { TestClock } from "effect/testing"
 import * as Warnings from "../../src/live/Warnings.js"
 
 it.effect("a warning is repeated at most once per interval, with a count of the others", () => {
   const lines: Array<string> = []
-  const logger = Logger.make(({ annotations, message }) => {
-    const suppressed = Option.getOrElse(HashMap.get(annotations, "suppressed"), () => "no count")
-    const peer = Option.getOrThrow(HashMap.get(annotations, "peer"))
+  const logger = Logger.make(({ fiber, message }) => {
+    const annotations = fiber.getRef(References.CurrentLogAnnotations)
+    const suppressed = annotations["suppressed"] ?? "no count"
+    const peer = annotations["peer"]
     lines.push(`${peer}: ${message} (${suppressed})`)
   })
   return Effect.gen(function*() {
@@ -33,7 +34,7 @@ it.effect("a warning is repeated at most once per interval, with a count of the 
 
 it.effect("a problem that an operator must solve is logged as an error", () => {
   const levels: Array<string> = []
-  const logger = Logger.make(({ logLevel }) => void levels.push(logLevel.label))
+  const logger = Logger.make(({ logLevel }) => void levels.push(logLevel.toUpperCase()))
   return Effect.gen(function*() {
     const warn = Warnings.make()
     for (const reason of ["Silent", "WrongIncarnation", "RefusedByPeer", "WrongCluster"]) {

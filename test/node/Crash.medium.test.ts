@@ -97,7 +97,7 @@ const live = (
 describe("the write-ahead log", () => {
   it("recovers the state after the last completed call or a later one, after any crash", () =>
     fc.assert(
-      fc.asyncProperty(fc.array(life, { minLength: 1, maxLength: 6 }), async (lives) => {
+      fc.property(fc.array(life, { minLength: 1, maxLength: 6 }), async (lives) => {
         await turn()
         const disk = MemoryDisk.make()
         const starts: Array<number> = []

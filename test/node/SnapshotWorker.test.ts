@@ -10,7 +10,9 @@ describe("the snapshot worker", () => {
     Effect.gen(function*() {
       const sent = yield* Queue.unbounded<string>()
       const worker = yield* SnapshotWorker.make(storage, {} as never, {} as never, (result) => {
-        if (result._tag === "ChunkRead") sent.unsafeOffer(`${result.to} ${result.message.offset}`)
+        if (result._tag === "ChunkRead") {
+          Queue.offerUnsafe(sent, `${result.to} ${result.message.offset}`)
+        }
       })
       const request = (to: string, offset: number) =>
         worker.offer({

@@ -3,7 +3,7 @@
  * with a full disk.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Logger } from "effect"
+import { Clock, Effect, Fiber, Logger } from "effect"
 import * as States from "../../src/raft/State.js"
 import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
 import * as Garbage from "../Garbage.js"
@@ -112,7 +112,7 @@ describe.concurrent("a node", () => {
       yield* elapse(Effect.sleep(100))
       yield* count(cluster, leader, 40)
       cluster.hub.heal()
-      const outcome = yield* elapse(asking)
+      const outcome = yield* elapse(Fiber.join(asking))
       assert.include(["UnknownOutcome", "NoLeader", "1"], told(outcome))
       const n = yield* elapse(cluster.read(one!, "n"))
       if (told(outcome) === "NoLeader") assert.strictEqual(n, "40")

@@ -110,7 +110,7 @@ it(`the state machine of ${COMMIT} replays each command with its index, time and
       command: Schema.toStandardSchemaV1(
         Schema.Struct({ guest: Schema.String, seat: Schema.String })
       ),
-      part: Schema.toStandardSchemaV1(Schema.Tuple([Schema.String, Schema.Object])),
+      part: Schema.toStandardSchemaV1(Schema.Tuple([Schema.String, Schema.ObjectKeyword])),
       initial: {} as Record<string, object>,
       apply: (all, { guest, seat }, { index, now, version }) => {
         if (guest === "") throw new Error("no guest")

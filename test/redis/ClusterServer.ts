@@ -22,7 +22,7 @@ export const serve = (
       Scope.make()
     ])
     const nowMillis = () => clock.currentTimeMillisUnsafe()
-    const soon = (work: () => void) => void fork(Effect.andThen(Effect.yieldNow, work))
+    const soon = (work: () => void) => void fork(Effect.map(Effect.yieldNow, work))
     const after = (millis: number, work: () => void) => {
       const fiber = fork(Effect.delay(Effect.sync(work), millis))
       return () => void fork(Fiber.interrupt(fiber))

@@ -6,8 +6,8 @@ import * as PseudoRandom from "../../src/base/PseudoRandom.js"
 import { connect } from "../../src/promise/index.js"
 import * as NodeCode from "../../src/promise/NodeCode.js"
 import { simulate } from "../../src/testing/promise/index.js"
+import * as EffectEntrance from "../effect/Entrance.js"
 import * as Calls from "../entrances/Calls.js"
-import * as Effect3Entrance from "../entrances/Effect3Entrance.js"
 import * as PromiseEntrance from "../entrances/PromiseEntrance.js"
 import { examples, PRELUDE } from "../kv/lua/Examples.js"
 import { libraryProgram } from "../kv/lua/library/LibraryCalls.js"
@@ -28,11 +28,6 @@ const ROUNDS = 20
 
 const HASH_DIGITS = 16
 const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity }
-
-// The cast hides the import from `tsc`, which checks the code for Effect 4 as another project.
-const Effect4Entrance: Pick<typeof Effect3Entrance, "withEntrance"> = await import(
-  "../effect4/Entrance.js" as string
-)
 
 // Otherwise a run would load these modules, and their constants would count as executed.
 await NodeCode.load()
@@ -56,27 +51,31 @@ const logs = (seed: number): Run => (add) => {
   for (const each of seedsOf(seed, LOGS)) add(failureOf(randomLog(each), add)?.message)
 }
 
-const converse = (seed: number, draw: () => Array<Conversations.Conversation>): Run => (add) => {
-  const conversations = draw()
-  return simulate({ seed, nodes: 1 }, async (cluster) => {
-    const { hostname: host, port } = new URL(cluster.url)
-    for (const each of conversations) {
-      add(JSON.stringify(await Conversations.hold({ host, port: Number(port) }, each)))
-    }
-    add(cluster.digest())
-  })
-}
+const converse =
+  (seed: number, draw: () => Promise<Array<Conversations.Conversation>>): Run => async (add) => {
+    const conversations = await draw()
+    return simulate({ seed, nodes: 1 }, async (cluster) => {
+      const { hostname: host, port } = new URL(cluster.url)
+      for (const each of conversations) {
+        add(JSON.stringify(await Conversations.hold({ host, port: Number(port) }, each)))
+      }
+      add(cluster.digest())
+    })
+  }
 
 const conversations = (seed: number): Run =>
-  converse(seed, () => [
+  converse(seed, async () => [
     // Each conversation begins with HELLO, but does not keep its reply.
     Conversations.alone(["HELLO", "2"], ["HELLO", "3"]),
-    ...fc.sample(RandomConversation.conversation(() => true), { seed, numRuns: CONVERSATIONS })
+    ...await fc.sample(RandomConversation.conversation(() => true), {
+      seed,
+      numRuns: CONVERSATIONS
+    })
   ])
 
 /** A damaged program is only compiled, because it may never end. */
 const programs = (seed: number): Run =>
-  converse(seed, () =>
+  converse(seed, async () =>
     seedsOf(seed, PROGRAMS).map((each) => {
       const draw = PseudoRandom.from(PseudoRandom.mix(each))
       const program = randomProgram(draw)
@@ -84,14 +83,14 @@ const programs = (seed: number): Run =>
     }))
 
 const libraries = (seed: number): Run =>
-  converse(seed, () => {
-    const drawn = fc.sample(libraryProgram, { seed, numRuns: LIBRARY_CALLS })
+  converse(seed, async () => {
+    const drawn = await fc.sample(libraryProgram, { seed, numRuns: LIBRARY_CALLS })
     return [Conversations.alone(...drawn.map((program) => ["EVAL", program, "0"]))]
   })
 
 const luaExamples: Run = converse(
   1,
-  () =>
+  async () =>
     Object.values(examples).map((group) =>
       Conversations.alone(...group.map(([program]) => ["EVAL", PRELUDE + program, "0"]))
     )
@@ -119,8 +118,7 @@ const methods = (seed: number): Run => (add) =>
 function* runs(seeds: number): Generator<readonly [string, Run]> {
   yield ["Lua examples", luaExamples]
   yield ["calls with promises", (add) => PromiseEntrance.withEntrance(Calls.resultsOf).then(add)]
-  yield ["calls with Effect 3", (add) => Effect3Entrance.withEntrance(Calls.resultsOf).then(add)]
-  yield ["calls with Effect 4", (add) => Effect4Entrance.withEntrance(Calls.resultsOf).then(add)]
+  yield ["calls with Effect", (add) => EffectEntrance.withEntrance(Calls.resultsOf).then(add)]
   for (let seed = 1; seed <= seeds; seed++) {
     yield [`logs ${seed}`, logs(seed)]
     yield [`conversations ${seed}`, conversations(seed)]

@@ -21,15 +21,17 @@ describe("the elementary functions", () => {
       ...["exp", "log", "log10", "sin", "cos", "tan"] as const,
       ...["asin", "acos", "atan", "sinh", "cosh", "tanh"] as const
     ]
-  )("agree with Math but for the last digit: %s", (name) => {
-    for (const x of [...SPECIAL, ...fc.sample(number, 60)]) {
+  )("agree with Math but for the last digit: %s", async (name) => {
+    for (const x of [...SPECIAL, ...await fc.sample(number, { numRuns: 60 })]) {
       assertNear(functions[name](x), Math[name](x), `${name}(${x})`)
     }
   })
 
-  it.each(["pow", "atan2"] as const)("agree with Math but for the last digit: %s", (name) => {
+  it.each(["pow", "atan2"] as const)("agree with Math but for the last digit: %s", async (name) => {
     const special = SPECIAL.flatMap((x) => SPECIAL.map((y) => [x, y] as const))
-    for (const [x, y] of [...special, ...fc.sample(fc.tuple(number, number), 100)]) {
+    for (
+      const [x, y] of [...special, ...await fc.sample(fc.tuple(number, number), { numRuns: 100 })]
+    ) {
       const isOneInC = name === "pow" && (x === 1 || (x === -1 && Math.abs(y) === Infinity))
       assertNear(functions[name](x, y), isOneInC ? 1 : Math[name](x, y), `${name}(${x}, ${y})`)
     }

@@ -21,9 +21,9 @@ describe("a pattern", () => {
     for (const text of others) assert.isFalse(Pattern.isMatch(pattern, text), text)
   })
 
-  it("that is plain has the result and the steps of its parsed form", () => {
+  it("that is plain has the result and the steps of its parsed form", async () => {
     const texts = fc.string({ unit: fc.constantFrom(..."ab*?"), maxLength: 6 })
-    fc.assert(
+    await fc.assert(
       fc.property(texts, texts, (source, text) => {
         const [plain, parsed] = [new Pattern.Pattern(source), new Pattern.Pattern(source, false)]
         assert.deepStrictEqual(

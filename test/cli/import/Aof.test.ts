@@ -19,12 +19,12 @@ const folderWith = (files: Contents) =>
   Effect.tap(
     temporaryFolder,
     (folder) =>
-      Object.entries(files).forEach(([name, contents], seconds) => {
+      Effect.sync(() => Object.entries(files).forEach(([name, contents], seconds) => {
         const path = Path.join(folder, name)
         mkdirSync(Path.dirname(path), { recursive: true })
         writeFileSync(path, contents)
         utimesSync(path, seconds, seconds)
-      })
+      }))
   )
 
 const verdictOn = (folder: string, name: string, isAofBase: boolean, text = "REDIS0010") =>

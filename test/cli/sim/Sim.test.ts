@@ -261,7 +261,7 @@ describe("raftcache sim", () => {
       const argv = "--json --shrink --workers 2".split(" ")
       const fiber = yield* Effect.forkChild(Sim.run(argv, { ...fake.environment, thread }))
       yield* TestClock.adjust("1 second")
-      const exit = yield* Fiber.interrupt(fiber)
+      const exit = yield* Effect.andThen(Fiber.interrupt(fiber), Fiber.await(fiber))
       const failure = Exit.isFailure(exit) ? Cause.findErrorOption(exit.cause) : Option.none()
       assert.match(Option.getOrThrow(failure).message, /^1 of 3 seeds failed; seed 2 failed: one /)
       const lines = json(fake.output)

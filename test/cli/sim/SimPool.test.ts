@@ -73,7 +73,7 @@ describe("a worker lane", () => {
         Effect.scoped(Effect.flatMap(busy, ({ run }) => run(1)))
       )
       yield* Effect.sleep("50 millis")
-      const exit = yield* Fiber.interrupt(fiber)
+      const exit = yield* Effect.andThen(Fiber.interrupt(fiber), Fiber.await(fiber))
       assert.strictEqual(exit._tag, "Failure")
     }))
 

@@ -42,8 +42,8 @@ describe("the progress display", () => {
     assert.strictEqual(bar(position, 6), "50/100")
   })
 
-  it("is never wider than the terminal", () => {
-    fc.assert(fc.property(
+  it("is never wider than the terminal", async () => {
+    await fc.assert(fc.property(
       fc.nat(300),
       fc.double({ min: 0, max: 1.5, noNaN: true }),
       fc.nat(100_000),

@@ -17,9 +17,9 @@ const upTo = (last: number): ReadonlyArray<number> =>
   Array.from({ length: last }, (_, at) => at + 1)
 
 describe("the totals of many seeds", () => {
-  it("do not depend on the order of the seeds", () => {
+  it("do not depend on the order of the seeds", async () => {
     const expected = tallyOf(upTo(20))
-    fc.assert(fc.property(fc.shuffledSubarray([...upTo(20)], { minLength: 20 }), (seeds) => {
+    await fc.assert(fc.property(fc.shuffledSubarray([...upTo(20)], { minLength: 20 }), (seeds) => {
       const tally = tallyOf(seeds)
       assert.strictEqual(SimTally.toJson(tally, 5), SimTally.toJson(expected, 5))
       assert.strictEqual(tally.firstFailure?.seed, 3)

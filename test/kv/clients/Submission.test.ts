@@ -122,7 +122,7 @@ describe("a submission", () => {
     expect(decode(command)).toMatch(error)
   })
 
-  it("is refused, or changes nothing that is the leader's or another's, whatever its bytes", () => {
+  it("is refused, or changes nothing that is the leader's or another's, whatever its bytes", async () => {
     const valid = fc.oneof(arbitraries.command(), fc.constantFrom(...OF_THE_LEADER, SCRIPT))
       .chain((inner) => fc.constantFrom(write(inner), write(inner), write(guarded(inner)), inner))
     const edit = fc.tuple(
@@ -133,7 +133,7 @@ describe("a submission", () => {
       })
     )
     let accepted = 0
-    fc.assert(
+    await fc.assert(
       fc.property(valid, fc.array(edit, { maxLength: 2 }), (command, edits) => {
         const edited = [...Command.encode(command)]
         for (const [at, removed, added] of edits) {

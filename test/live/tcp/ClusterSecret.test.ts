@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger, Queue, Result, Schema } from "effect"
+import * as StateMachine from "../../../src/effect/StateMachine.js"
 import * as NodeOptions from "../../../src/live/NodeOptions.js"
 import * as ClusterSecret from "../../../src/live/tcp/ClusterSecret.js"
 import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
 import * as TcpProbe from "../../../src/live/tcp/TcpProbe.js"
-import * as StateMachine from "../../../src/machine/StateMachine.js"
 import * as Frame from "../../../src/wire/Frame.js"
 import * as Handshake from "../../../src/wire/Handshake.js"
 import { join } from "../../service/NetworkContract.js"
@@ -26,7 +26,7 @@ const settings = {
 type Setting = keyof typeof settings
 
 const logTo = (lines: Queue.Queue<string>) =>
-  Logger.layer([Logger.make(({ message }) => void lines.unsafeOffer(String(message)))])
+  Logger.layer([Logger.make(({ message }) => void Queue.offerUnsafe(lines, String(message)))])
 
 const start = (id: string, setting: Setting, peers = {}, limits = {}) =>
   Effect.gen(function*() {
@@ -59,9 +59,9 @@ describe("two nodes", () => {
       Effect.gen(function*() {
         const { n1, n2 } = yield* dialling(from!, to!)
         n1.send("n2", Uint8Array.of(1))
-        assert.deepStrictEqual(yield* n2.received, ["n1", Uint8Array.of(1)])
+        assert.deepStrictEqual(yield* Queue.take(n2.received), ["n1", Uint8Array.of(1)])
         n2.send("n1", Uint8Array.of(2))
-        assert.deepStrictEqual(yield* n1.received, ["n2", Uint8Array.of(2)])
+        assert.deepStrictEqual(yield* Queue.take(n1.received), ["n2", Uint8Array.of(2)])
       })
   )
 
@@ -76,7 +76,7 @@ describe("two nodes", () => {
     ([from, to, ofDialler, ofListener]) =>
       Effect.gen(function*() {
         const { n1, n2 } = yield* dialling(from, to)
-        const lines = [yield* n1.logged, yield* n2.logged]
+        const lines = [yield* Queue.take(n1.logged), yield* Queue.take(n2.logged)]
         assert.include(lines[0], ofDialler)
         assert.include(lines[1], ofListener)
         for (const line of lines) assert.include(line, "--cluster-secret-file")
@@ -97,12 +97,12 @@ describe("a node that requires a secret", () => {
       const n2 = yield* start("n2", "A, send", {}, { unidentifiedLimit: 2 })
       const clear = yield* RawPeer.dial(n2.port)
       RawPeer.write(clear, Handshake.hello(RawPeer.identity("n1"), "n2"))
-      yield* clear.payloads
+      yield* Queue.take(clear.payloads)
       const unfinished = yield* RawPeer.dial(n2.port)
       unfinished.socket.write(Uint8Array.of(0x16))
       yield* (yield* RawPeer.dial(n2.port)).closed
       assert.include(
-        yield* n2.logged,
+        yield* Queue.take(n2.logged),
         "too many other connections have not completed their handshake"
       )
     }))
@@ -111,9 +111,12 @@ describe("a node that requires a secret", () => {
     Effect.gen(function*() {
       const old = yield* RawPeer.listen
       const n1 = yield* start("n1", "A", { n2: `${host}:${old.port}` })
-      const { socket } = yield* old.accepted
+      const { socket } = yield* Queue.take(old.accepted)
       socket.end()
-      assert.include(yield* n1.logged, "may be too old for a cluster secret; trying again")
+      assert.include(
+        yield* Queue.take(n1.logged),
+        "may be too old for a cluster secret; trying again"
+      )
     }))
 })
 
@@ -183,7 +186,7 @@ describe("the option secret", () => {
       })
       yield* Layer.build(Layer.provide(node, Logger.layer([])))
       const n1 = yield* start("n1", "no secret", { n2: `${host}:${port}` })
-      assert.include(yield* n1.logged, "n2 requires the cluster's secret")
+      assert.include(yield* Queue.take(n1.logged), "n2 requires the cluster's secret")
     }))
 
   it("must be set if clusterTls is", () => {
@@ -216,7 +219,7 @@ describe("the option secret", () => {
         const logged = yield* Queue.unbounded<string>()
         const valid = Result.getOrThrow(validate(given))
         yield* Effect.provide(NodeOptions.warnOfOpenPort(valid), logTo(logged))
-        assert.match([...yield* Queue.takeAll(logged)].join(), warning)
+        assert.match([...yield* Queue.clear(logged)].join(), warning)
       })
   )
 })

@@ -27,7 +27,7 @@ const resolver = Effect.gen(function*() {
     const answer = (address: string) =>
       all === true ? done(null, [{ address, family: 4 }]) : done(null, address, 4)
     const fail = (code: string) => done(Object.assign(new Error(`getaddrinfo ${code}`), { code }))
-    if (HostName.isName(name)) questions.unsafeOffer({ name, answer, fail })
+    if (HostName.isName(name)) Queue.offerUnsafe(questions, { name, answer, fail })
     else queueMicrotask(() => answer(name))
   }
   yield* Effect.acquireRelease(

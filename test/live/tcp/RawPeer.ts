@@ -52,8 +52,8 @@ const wrap = (socket: Net.Socket): Effect.Effect<RawPeer> =>
     socket.on("data", (piece: Buffer) => {
       splitter.feed(
         new Uint8Array(piece),
-        (payload) => void (skipped > 0 ? skipped-- : payloads.unsafeOffer(payload)),
-        (note) => void notes.unsafeOffer(note)
+        (payload) => void (skipped > 0 ? skipped-- : Queue.offerUnsafe(payloads, payload)),
+        (note) => void Queue.offerUnsafe(notes, note)
       )
     })
     // A reset connection also emits "close".
@@ -83,7 +83,7 @@ export const listen: Effect.Effect<RawListener, never, Scope.Scope> = Effect.gen
     Effect.callback<Net.Server>((resume) => {
       const server = Net.createServer({ noDelay: true }, (socket) => {
         sockets.add(socket)
-        fork(Effect.flatMap(wrap(socket), (peer) => accepted.offer(peer)))
+        fork(Effect.flatMap(wrap(socket), (peer) => Queue.offer(accepted, peer)))
       })
       server.listen({ host, port: 0 }, () => resume(Effect.succeed(server)))
     }),

@@ -81,7 +81,7 @@ describe("the network over TCP", () => {
       let open = false
       const asked = yield* Queue.unbounded<string>()
       const isOpen = (peer: string) => {
-        asked.unsafeOffer(peer)
+        Queue.offerUnsafe(asked, peer)
         return open
       }
       const { addresses, network } = yield* world({ isOpen })

@@ -17,7 +17,7 @@ const two: Handshake.Versions = { min: 2, max: 2 }
 const pair = (ofN1: Handshake.Versions, ofN2: Handshake.Versions) =>
   Effect.gen(function*() {
     const lines = yield* Queue.unbounded<string>()
-    const logger = Logger.make(({ message }) => void lines.unsafeOffer(String(message)))
+    const logger = Logger.make(({ message }) => void Queue.offerUnsafe(lines, String(message)))
     const host = RawPeer.host
     const n1 = { id: "n1", host, port: yield* RawPeer.freePort }
     const n2 = { id: "n2", host, port: yield* RawPeer.freePort }

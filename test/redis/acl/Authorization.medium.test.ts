@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 import { rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import * as Pattern from "../../../src/base/bytes/Pattern.js"
@@ -277,7 +277,7 @@ describe("ACL LOAD", () => {
       const waiting = yield* Effect.forkChild(ann.ask("BZPOPMIN other 0"))
       yield* Effect.repeat(admin.ask("CLIENT LIST"), { until: (all) => /flags=b/.test(`${all}`) })
       yield* load({ ann: APP })
-      expect(yield* waiting).toBe(NO_KEY)
+      expect(yield* Fiber.join(waiting)).toBe(NO_KEY)
     }))
 
   it.live("applies to the requests that were sent together with it", () =>
@@ -407,7 +407,10 @@ describe("ACL LOAD", () => {
         writeFileSync(usersFile, textOf({ ann: APP }))
         yield* admin.ask("ACL LOAD")
         calls[before + 1]!.answer()
-        expect((yield* replies).slice(-2)).toEqual([expect.stringContaining(NO_KEY), "OK"])
+        expect((yield* Fiber.join(replies)).slice(-2)).toEqual([
+          expect.stringContaining(NO_KEY),
+          "OK"
+        ])
       })
   )
 

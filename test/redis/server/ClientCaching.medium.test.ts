@@ -92,7 +92,7 @@ describe("a client with a cache", () => {
         }
         for (const { raw } of [...all, asker]) raw.socket.destroy()
       }
-      const property = fc.asyncProperty(life, ({ modes, steps }) => live(modes, steps))
+      const property = fc.property(life, ({ modes, steps }) => live(modes, steps))
       yield* Effect.promise(() => fc.assert(property, { numRuns: RUNS, seed: 1 }))
     }))
 })

@@ -334,7 +334,7 @@ describe.each([
       for (let turns = 0; turns < 3; turns++) yield* nextTurn
       node.holdsWrites = false
       for (const call of node.calls.filter(({ kind }) => kind === "write")) call.answer()
-      expect(yield* replies).toMatch(shown)
+      expect(yield* Fiber.join(replies)).toMatch(shown)
     }))
 
   it.live.each(

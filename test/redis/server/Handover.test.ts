@@ -19,10 +19,13 @@ const start = (isFollowed = true) =>
     const scope = yield* Scope.make()
     const server = yield* Scope.provide(serveOnTestClock(node, {}, loop), scope)
     const open = (command: string) =>
-      Effect.tap(RawClient.scoped({ host: HOST, port: server.port() }), (client) => {
-        client.send(`${command}\r\n`)
-        return client.until((text) => text !== "").then(() => void (client.received = ""))
-      })
+      Effect.tap(
+        RawClient.scoped({ host: HOST, port: server.port() }),
+        (client) => Effect.promise(() => {
+          client.send(`${command}\r\n`)
+          return client.until((text) => text !== "").then(() => void (client.received = ""))
+        })
+      )
     const [goRedis, other] = [yield* open(GO_REDIS), yield* open("PING")]
     if (isFollowed) yield* open("SUBSCRIBE +switch-master")
     /** Returns when the server has handled all that was sent before. */

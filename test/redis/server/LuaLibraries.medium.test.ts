@@ -30,7 +30,7 @@ describe.skipIf(!RedisPair.isInstalled)("the libraries of Lua, compared with Red
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
 
   it.each(Object.entries(calls))("have the same results and errors: %s", async (_, call) => {
-    const all = fc.sample(call, { numRuns: CALLS, seed: SEED })
+    const all = await fc.sample(call, { numRuns: CALLS, seed: SEED })
     for (let from = 0; from < all.length; from += CALLS_AT_ONCE) {
       const expressions = all.slice(from, from + CALLS_AT_ONCE)
       const requests = expressions.map((expression) => ["EVAL", programOf(expression), "0"])

@@ -8,10 +8,10 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import * as fc from "fast-check"
 import * as Latin1 from "../../../src/base/bytes/Latin1.js"
 import * as Resp from "../../../src/wire/Resp.js"
 import { runs } from "../../Long.js"
+import { counterexampleOf } from "../../Properties.js"
 import { Dice } from "../../raft/Dice.js"
 import * as RespStreams from "../../wire/RespStreams.js"
 import type { Conversation } from "../conversations/Conversation.js"
@@ -49,10 +49,10 @@ const agree = async (pair: RedisPair.Pair, numRuns: number, has: Has): Promise<v
     const { ours, theirs } = await Conversations.withBoth(pair, conversation)
     return Differences.find(conversation.turns, ours, theirs) === undefined
   }
-  const property = fc.asyncProperty(RandomConversation.conversation(has), agrees)
-  const { counterexample } = await fc.check(property, { numRuns, seed: SEED })
-  if (counterexample === null) return
-  const said = await Disagreement.describe(pair, counterexample[0])
+  const drawn = RandomConversation.conversation(has)
+  const counterexample = await counterexampleOf(drawn, agrees, { numRuns, seed: SEED })
+  if (counterexample === undefined) return
+  const said = await Disagreement.describe(pair, counterexample)
   assert.fail(
     `RAFTCACHE_REDIS_SEED=${SEED} RAFTCACHE_REDIS_CONVERSATIONS=${CONVERSATIONS}\n${said}`
   )

@@ -7,6 +7,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as fc from "fast-check"
 import { runs } from "../../Long.js"
+import { counterexampleOf } from "../../Properties.js"
 import type { Conversation } from "../conversations/Conversation.js"
 import * as Conversations from "../conversations/Conversation.js"
 import * as Differences from "../conversations/Differences.js"
@@ -82,15 +83,15 @@ describe.skipIf(!RedisPair.isInstalled)("a stream with consumer groups", () => {
     () =>
       Effect.gen(function*() {
         const pair = yield* RedisPair.make
-        const agrees = fc.asyncProperty(conversation, async (drawn) => {
+        const agrees = async (drawn: Conversations.Conversation) => {
           const { ours, theirs } = await Conversations.withBoth(pair, drawn)
           return Differences.find(drawn.turns, ours, theirs) === undefined
-        })
-        const { counterexample } = yield* Effect.promise(() =>
-          fc.check(agrees, { numRuns: CONVERSATIONS, seed: 1 })
+        }
+        const counterexample = yield* Effect.promise(() =>
+          counterexampleOf(conversation, agrees, { numRuns: CONVERSATIONS, seed: 1 })
         )
-        if (counterexample === null) return
-        assert.fail(yield* Effect.promise(() => Disagreement.describe(pair, counterexample[0])))
+        if (counterexample === undefined) return
+        assert.fail(yield* Effect.promise(() => Disagreement.describe(pair, counterexample)))
       }),
     60_000 + 1_000 * CONVERSATIONS
   )

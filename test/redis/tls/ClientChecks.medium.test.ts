@@ -44,16 +44,14 @@ const ENTRANCES: Record<string, Start> = {
     onTestFinished(() => cache.close())
   },
   "RedisServer.layer": async (redis, log) => {
-    const logger = Logger.make(({ logLevel, message }) =>
-      log(logLevel.label.toLowerCase(), `${message}`)
-    )
+    const logger = Logger.make(({ logLevel, message }) => log(logLevel.toLowerCase(), `${message}`))
     const runtime = RedisServer.layer({ host, ...redis }).pipe(
       Layer.provide(RaftCache.layerMemory),
       Layer.provide(Logger.layer([logger])),
       ManagedRuntime.make
     )
     onTestFinished(() => runtime.dispose())
-    await runtime.runtime()
+    await runtime.context()
   }
 }
 

@@ -40,7 +40,9 @@ const start = (fromDay: number, toDay: number) =>
     replace(fromDay, toDay)
     const lines: Array<string> = []
     const logged = Logger.layer([
-      Logger.make(({ logLevel, message }) => lines.push(`${logLevel.label} ${String(message)}`))
+      Logger.make(({ logLevel, message }) =>
+        lines.push(`${logLevel.toUpperCase()} ${String(message)}`)
+      )
     ])
     const tls = (yield* Effect.provide(ClientTls.make({ certFile, keyFile }), logged))!
     const listener = { setSecureContext: () => {} } as unknown as Transport.Listener

@@ -181,25 +181,25 @@ const afterPowerCut = (
 }
 
 describe("a power failure", () => {
-  it("keeps all synced bytes", () => {
+  it("keeps all synced bytes", async () => {
     const survival = fc.constantFrom<Survival>("none", "prefix", "sectors")
-    fc.assert(fc.property(survival, writes, fc.nat(), (kind, all, seed) => {
+    await fc.assert(fc.property(survival, writes, fc.nat(), (kind, all, seed) => {
       const { left, syncedBytes, written } = afterPowerCut(kind, all, seed)
       assert.isTrue(sameBytes(left.slice(0, syncedBytes), written.slice(0, syncedBytes)))
       assert.isAtMost(left.length, written.length)
     }))
   })
 
-  it("discards all other bytes with survival none", () => {
-    fc.assert(fc.property(writes, fc.nat(), (all, seed) => {
+  it("discards all other bytes with survival none", async () => {
+    await fc.assert(fc.property(writes, fc.nat(), (all, seed) => {
       const { left, syncedBytes } = afterPowerCut("none", all, seed)
       assert.strictEqual(left.length, syncedBytes)
     }))
   })
 
-  it("keeps a first part of the other bytes with survival prefix", () => {
+  it("keeps a first part of the other bytes with survival prefix", async () => {
     const lengths = new Set<string>()
-    fc.assert(
+    await fc.assert(
       fc.property(writes, fc.nat(), (all, seed) => {
         const { left, syncedBytes, written } = afterPowerCut("prefix", all, seed)
         assert.isTrue(sameBytes(left, written.slice(0, left.length)))
@@ -212,9 +212,9 @@ describe("a power failure", () => {
     assert.isTrue(lengths.has("some"))
   })
 
-  it("keeps some whole sectors of the other bytes with survival sectors", () => {
+  it("keeps some whole sectors of the other bytes with survival sectors", async () => {
     let torn = 0
-    fc.assert(fc.property(writes, fc.nat(), (all, seed) => {
+    await fc.assert(fc.property(writes, fc.nat(), (all, seed) => {
       const { left, syncedBytes, written } = afterPowerCut("sectors", all, seed)
       for (let at = syncedBytes; at < left.length;) {
         const end = Math.min(left.length, (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES)
@@ -366,8 +366,8 @@ describe("a simulated disk", () => {
     assert.strictEqual(new Bench({ stallPerMille: 0 }).syncMicros(), 500)
   })
 
-  it("can crash the node once during the next sync", () => {
-    fc.assert(fc.property(fc.nat(), (seed) => {
+  it("can crash the node once during the next sync", async () => {
+    await fc.assert(fc.property(fc.nat(), (seed) => {
       const bench = new Bench({}, Chooser.random(seed))
       const crashes: Array<readonly [atMicros: number, isWriting: boolean]> = []
       bench.self.crashWhileWriting = () =>
@@ -506,8 +506,8 @@ const differences = (
 const sizes = fc.array(fc.integer({ min: 1, max: 900 }), { minLength: 1, maxLength: 8 })
 
 describe.each(["rot", "misdirect"] as const)("%s of a simulated disk", (damage) => {
-  it("never changes data of the last sync, because a node could not detect this", () => {
-    fc.assert(
+  it("never changes data of the last sync, because a node could not detect this", async () => {
+    await fc.assert(
       fc.property(sizes, fc.nat(), (all, seed) => {
         const { after, files, last, self } = written(all, seed)
         self[damage]()
@@ -525,9 +525,9 @@ describe.each([
   ["a bit of the last write", (disk: SimDisk) => disk.rot(true)],
   ["a misdirected sector", (disk: SimDisk) => disk.misdirect()]
 ])("%s", (_, damage) => {
-  it("is detected when the disk is opened again", () => {
+  it("is detected when the disk is opened again", async () => {
     let damaged = 0
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(), (all, seed) => {
         const { after, files, self, world } = written(all, seed)
         const wasDone = damage(self)
@@ -545,8 +545,8 @@ describe.each([
 })
 
 describe("damage on a simulated disk", () => {
-  it("affects one bit or one sector", () => {
-    fc.assert(
+  it("affects one bit or one sector", async () => {
+    await fc.assert(
       fc.property(sizes, fc.nat(), (all, seed) => {
         const one = written(all, seed)
         one.self.rot()

@@ -16,7 +16,7 @@ const make = () => {
       world,
       disk.append(file, new Uint8Array(bytes)).pipe(
         Effect.andThen(disk.sync(file)),
-        Effect.andThen(() => syncedAtMillis.push(Math.floor(world.nowMicros / 1_000)))
+        Effect.map(() => syncedAtMillis.push(Math.floor(world.nowMicros / 1_000)))
       )
     )
   const finish = () => {

@@ -27,8 +27,8 @@ const logOf = (stream: Stream, ...picks: ReadonlyArray<number>): DecisionLog.Dec
   DecisionLog.fromDecisions(picks.map((index) => ({ stream, index })))
 
 describe("a chooser", () => {
-  it("picks numbers within the given range, and logs each real choice", () => {
-    fc.assert(fc.property(fc.nat(), choices, (seed, all) => {
+  it("picks numbers within the given range, and logs each real choice", async () => {
+    await fc.assert(fc.property(fc.nat(), choices, (seed, all) => {
       const { log, picks } = pickAll(Chooser.random(seed), all)
       all.forEach(({ arity }, at) => assert.isTrue(picks[at]! >= 0 && picks[at]! < arity))
       const real = all.flatMap(({ arity, stream }, at) =>
@@ -86,8 +86,8 @@ describe("a chooser", () => {
 })
 
 describe("a replay of choices", () => {
-  it("repeats the logged choices", () => {
-    fc.assert(fc.property(fc.nat(), choices, (seed, all) => {
+  it("repeats the logged choices", async () => {
+    await fc.assert(fc.property(fc.nat(), choices, (seed, all) => {
       const { log, picks } = pickAll(Chooser.random(seed), all)
       const again = pickAll(Chooser.replay(log), all)
       assert.deepStrictEqual(again.picks, picks)

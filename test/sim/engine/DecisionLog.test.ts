@@ -15,16 +15,16 @@ const withoutZerosAtTheEnd = (all: ReadonlyArray<DecisionLog.Decision>) => {
 }
 
 describe("a decision log", () => {
-  it("returns the added choices in order", () => {
-    fc.assert(fc.property(decisions, (all) => {
+  it("returns the added choices in order", async () => {
+    await fc.assert(fc.property(decisions, (all) => {
       const log = DecisionLog.fromDecisions(all)
       assert.strictEqual(log.count, all.length)
       assert.deepStrictEqual(DecisionLog.decisions(log), all)
     }))
   })
 
-  it("returns the choices of each stream separately", () => {
-    fc.assert(fc.property(decisions, (all) => {
+  it("returns the choices of each stream separately", async () => {
+    await fc.assert(fc.property(decisions, (all) => {
       const log = DecisionLog.fromDecisions(all)
       for (const stream of DecisionLog.streams) {
         const picks = all.filter((each) => each.stream === stream).map(({ index }) => index)
@@ -41,8 +41,8 @@ describe("a decision log", () => {
     assert.strictEqual(log.sizeBytes, 5)
   })
 
-  it("can be encoded as text and decoded, except for zeros at its end", () => {
-    fc.assert(fc.property(decisions, (all) => {
+  it("can be encoded as text and decoded, except for zeros at its end", async () => {
+    await fc.assert(fc.property(decisions, (all) => {
       const log = DecisionLog.fromText(DecisionLog.toText(DecisionLog.fromDecisions(all)))
       assert.deepStrictEqual(DecisionLog.decisions(log!), withoutZerosAtTheEnd(all))
     }))
@@ -54,8 +54,8 @@ describe("a decision log", () => {
     assert.strictEqual(DecisionLog.fromText("")!.count, 0)
   })
 
-  it("can be decoded from any base 64 text", () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
+  it("can be decoded from any base 64 text", async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       const text = btoa(String.fromCharCode(...bytes))
       const log = DecisionLog.fromText(text)!
       const all = DecisionLog.decisions(log)

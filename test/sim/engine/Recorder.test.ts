@@ -28,29 +28,31 @@ const textsOf = (recorder: Recorder): ReadonlyArray<string> =>
   recorder.trace.map((event) => event._tag === "Phase" ? event.text : event._tag)
 
 describe("the trace hash", () => {
-  it("has 16 hexadecimal digits, even without events", () => {
+  it("has 16 hexadecimal digits, even without events", async () => {
     assert.match(new Recorder(undefined).hash, /^[0-9a-f]{16}$/)
-    fc.assert(fc.property(fc.array(word), (words) => /^[0-9a-f]{16}$/.test(hashOf(words))))
+    await fc.assert(fc.property(fc.array(word), (words) => /^[0-9a-f]{16}$/.test(hashOf(words))))
   })
 
-  it("changes if one word changes", () => {
-    fc.assert(fc.property(fc.array(word, { minLength: 1 }), fc.nat(), word, (words, at, other) => {
-      const position = at % words.length
-      fc.pre(words[position] !== other)
-      assert.notStrictEqual(hashOf(words), hashOf(words.with(position, other)))
-    }))
+  it("changes if one word changes", async () => {
+    await fc.assert(
+      fc.property(fc.array(word, { minLength: 1 }), fc.nat(), word, (words, at, other) => {
+        const position = at % words.length
+        fc.pre(words[position] !== other)
+        assert.notStrictEqual(hashOf(words), hashOf(words.with(position, other)))
+      })
+    )
   })
 
-  it("depends on the order of events", () => {
-    fc.assert(fc.property(word, word, (one, other) => {
+  it("depends on the order of events", async () => {
+    await fc.assert(fc.property(word, word, (one, other) => {
       fc.pre(one !== other)
       assert.notStrictEqual(hashOf([one, other]), hashOf([other, one]))
     }))
   })
 
-  it("depends on every byte, and on the boundaries of payloads", () => {
+  it("depends on every byte, and on the boundaries of payloads", async () => {
     const some = fc.array(fc.nat(255), { minLength: 1, maxLength: 20 })
-    fc.assert(fc.property(some, fc.nat(), (bytes, at) => {
+    await fc.assert(fc.property(some, fc.nat(), (bytes, at) => {
       const position = at % bytes.length
       const altered = bytes.with(position, bytes[position]! ^ 1)
       assert.notStrictEqual(hashOfBytes(bytes), hashOfBytes(altered))

@@ -55,9 +55,9 @@ describe("a simulated clock", () => {
     assert.strictEqual(slow.service.currentTimeMillisUnsafe(), NEW_YEAR_MILLIS + 900)
   })
 
-  it("never goes back because of its drift", () => {
+  it("never goes back because of its drift", async () => {
     const instants = fc.array(fc.nat(1_000_000), { minLength: 2, maxLength: 8 })
-    fc.assert(fc.property(drift, instants, (parts, all) => {
+    await fc.assert(fc.property(drift, instants, (parts, all) => {
       const world = Scenarios.world()
       const clock = clockOf(world, 0, parts)
       let last = 0
@@ -81,8 +81,8 @@ describe("a simulated clock", () => {
 })
 
 describe("a sleeping fiber", () => {
-  it("wakes when its own clock has advanced by the duration, and not earlier", () => {
-    fc.assert(fc.property(drift, instant, fc.nat(10_000), (parts, atMicros, millis) => {
+  it("wakes when its own clock has advanced by the duration, and not earlier", async () => {
+    await fc.assert(fc.property(drift, instant, fc.nat(10_000), (parts, atMicros, millis) => {
       const world = Scenarios.world()
       const clock = clockOf(world, 0, parts)
       Scenarios.advanceTo(world, atMicros)

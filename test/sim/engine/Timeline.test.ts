@@ -24,8 +24,8 @@ const run = (timeline: Timeline): ReadonlyArray<readonly [why: string, atMicros:
 }
 
 describe("the timeline", () => {
-  it("runs each event once, in order of time and insertion", () => {
-    fc.assert(fc.property(fc.array(fc.nat(50), { maxLength: 300 }), (instants) => {
+  it("runs each event once, in order of time and insertion", async () => {
+    await fc.assert(fc.property(fc.array(fc.nat(50), { maxLength: 300 }), (instants) => {
       const { timeline } = make()
       instants.forEach((instant, at) => timeline.at(instant, NO_NODE, String(at), nothing))
       const expected = instants.map((instant, at) => [String(at), instant] as const)
@@ -54,8 +54,8 @@ describe("the timeline", () => {
     assert.deepStrictEqual(run(timeline), [["first", 100], ["second", 100], ["late", 100]])
   })
 
-  it("does not run cancelled events", () => {
-    fc.assert(fc.property(fc.array(fc.tuple(fc.nat(50), fc.boolean())), (all) => {
+  it("does not run cancelled events", async () => {
+    await fc.assert(fc.property(fc.array(fc.tuple(fc.nat(50), fc.boolean())), (all) => {
       const { timeline } = make({ windowMicros: 10 })
       const timers = all.map(([instant], at) => timeline.at(instant, NO_NODE, String(at), nothing))
       all.forEach(([, isCancelled], at) => timers[at]!.isCancelled = isCancelled)
@@ -93,10 +93,10 @@ describe("the timeline", () => {
     assert.deepStrictEqual(run(timeline).map(([why]) => why), ["three", "two", "one", "next"])
   })
 
-  it("never delays an event by more than the window, even next to cancelled events", () => {
+  it("never delays an event by more than the window, even next to cancelled events", async () => {
     const window = 20
     const events = fc.array(fc.tuple(fc.nat(200), fc.boolean()), { maxLength: 100 })
-    fc.assert(fc.property(fc.nat(), events, (seed, all) => {
+    await fc.assert(fc.property(fc.nat(), events, (seed, all) => {
       const { timeline } = make({ windowMicros: window, strategy: Chooser.random(seed) })
       for (const [instant, isCancelled] of all) {
         timeline.at(instant, NO_NODE, String(instant), nothing).isCancelled = isCancelled

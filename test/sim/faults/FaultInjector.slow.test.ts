@@ -278,8 +278,8 @@ describe("a process", () => {
 
   it.each(["Crash", "Kill"] as const)(
     "that is stopped by %s while writing ends during a sync",
-    (_tag) => {
-      fc.assert(
+    async (_tag) => {
+      await fc.assert(
         fc.property(fc.integer({ min: 1, max: 1_000 }), (seed) => {
           const schedule = { _tag: "Random" } as const
           const report = during({ _tag, node: "leader", while: "writing" }, { seed, schedule })

@@ -25,7 +25,7 @@ const three = (options: MemoryNetwork.Options) =>
 
 /** The first byte of each received payload, in order. */
 const arrived = (member: { readonly received: Queue.Queue<readonly [string, Uint8Array]> }) =>
-  Effect.map(Queue.takeAll(member.received), (all) => [...all].map(([, payload]) => payload[0]))
+  Effect.map(Queue.clear(member.received), (all) => [...all].map(([, payload]) => payload[0]))
 
 /** What n2 has received within a second after n1 sent a hundred payloads. */
 const history = (options: MemoryNetwork.Options) =>
@@ -154,7 +154,7 @@ describe.concurrent("the network in memory", () => {
       hub.isolate("n3")
       yield* n1.leave
       yield* TestClock.adjust(1)
-      assert.deepStrictEqual([...yield* Queue.takeAll(n2.unreachable)], ["n1"])
-      assert.deepStrictEqual([...yield* Queue.takeAll(n3.unreachable)], [])
+      assert.deepStrictEqual([...yield* Queue.clear(n2.unreachable)], ["n1"])
+      assert.deepStrictEqual([...yield* Queue.clear(n3.unreachable)], [])
     }))
 })

@@ -228,8 +228,8 @@ describe("the simulated network", () => {
     assert.deepStrictEqual(payloads.map(([byte]) => byte), [9, 7])
   })
 
-  it("keeps the order of messages on a link", () => {
-    fc.assert(
+  it("keeps the order of messages on a link", async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const bench = new Bench(
           { delay: { leastMicros: 0, meanMicros: 10_000 } },

@@ -231,10 +231,10 @@ describe("any short history", () => {
     120_000
   )
 
-  it("of up to 7 operations has the same verdict as by brute force, in random samples", () => {
+  it("of up to 7 operations has the same verdict as by brute force, in random samples", async () => {
     const instants = fc.tuple(fc.nat(12), fc.nat(8))
     const one = fc.tuple(fc.constantFrom(...alphabet), instants)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(one, { maxLength: 7 }), (drawn) => {
         const kinds = drawn.map(([kind]) => kind)
         assertAsBruteForce(made(kinds, drawn.map(([, [from, span]]) => [from, from + span])))

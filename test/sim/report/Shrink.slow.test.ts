@@ -17,20 +17,20 @@ const ENOUGH_HALVINGS = 10
 describe("delta debugging", () => {
   const some = fc.uniqueArray(fc.nat(99), { maxLength: 40 })
 
-  it("keeps exactly the needed items, in order", () => {
-    fc.assert(fc.property(some, fc.infiniteStream(fc.boolean()), (items, coins) => {
+  it("keeps exactly the needed items, in order", async () => {
+    await fc.assert(fc.property(some, fc.iterator(fc.boolean()), (items, coins) => {
       const needed = items.filter(() => coins.next().value)
       const kept = ddmin(items, ENOUGH_HALVINGS, (rest) => needed.every((n) => rest.includes(n)))
       assert.deepStrictEqual(kept, needed)
     }))
   })
 
-  it("returns a subset that has passed the test, for any test", () => {
-    fc.assert(fc.property(some, fc.nat(6), fc.infiniteStream(fc.boolean()), (...all) => {
+  it("returns a subset that has passed the test, for any test", async () => {
+    await fc.assert(fc.property(some, fc.nat(6), fc.iterator(fc.boolean()), (...all) => {
       const [items, halvings, coins] = all
       const held = new Set([items])
       const kept = ddmin(items, halvings, (rest) => {
-        const holds: boolean = coins.next().value
+        const holds = coins.next().value === true
         if (holds) held.add(rest as Array<number>)
         return holds
       })

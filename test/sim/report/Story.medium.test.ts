@@ -122,13 +122,13 @@ describe("a story", () => {
     assert.deepStrictEqual(told.filter((name) => !names.has(name)), [])
   })
 
-  it("fits on a screen, even with long texts", () => {
+  it("fits on a screen, even with long texts", async () => {
     const text = fc.oneof(
       fc.string({ maxLength: 300 }),
       fc.constantFrom("x".repeat(400), "word ".repeat(90), "line\nline\n".repeat(99), "")
     )
     const traces = fc.array(text.map(phase), { minLength: 1, maxLength: 200 })
-    fc.assert(
+    await fc.assert(
       fc.property(traces, text, fc.integer({ min: 1, max: 99 }), (trace, message, nodes) => {
         const violation = { oracle: "liveness", message, atMicros: 987_654_321_012, event: 1 }
         checkSize(Story.describe({ ...report, scenario: scenario({ nodes }), violation, trace }))

@@ -42,19 +42,22 @@ describe("Lua's libraries", () => {
     assert.strictEqual(values(expression), results)
   })
 
-  it.each(Object.entries(calls))("raise only errors of Lua for any input: %s", (_, call) => {
-    for (const expression of fc.sample(call, RUNS)) {
+  it.each(Object.entries(calls))("raise only errors of Lua for any input: %s", async (_, call) => {
+    for (const expression of await fc.sample(call, { numRuns: RUNS })) {
       assert.match(run(programOf(expression)), /^\d+\{/, expression)
     }
   })
 
-  it("decode what JavaScript encodes, and encode it again", () => {
+  it("decode what JavaScript encodes, and encode it again", async () => {
     const hasNoEmptyArray = (json: string) => !json.includes("[]")
     const unit = fc.constantFrom("a", "\0", "\n", "\"", "\\", "/", "\x7f", "\xe9", "\u{1f600}")
     const leaf = fc.oneof(fc.integer(), fc.boolean(), fc.string({ unit }))
     const document = fc.dictionary(fc.string(), fc.oneof(leaf, fc.array(leaf)))
     for (
-      const json of fc.sample(document.map((d) => JSON.stringify(d)).filter(hasNoEmptyArray), 50)
+      const json of await fc.sample(
+        document.map((d) => JSON.stringify(d)).filter(hasNoEmptyArray),
+        { numRuns: 50 }
+      )
     ) {
       const text = literal(Buffer.from(json).toString("latin1"))
       const again = run(

@@ -30,13 +30,13 @@ const filled = (limits = Limits.standard): Replica => {
 }
 
 describe("the bytes of a score", () => {
-  it("sort like the number, and give it back", () => {
+  it("sort like the number, and give it back", async () => {
     const score = fc.double({ noNaN: true })
     const property = fc.property(score, score, (one, other) => {
       expect(scoreIn(itemOf(one))).toBe(one + 0)
       expect(Buffer.compare(itemOf(one), itemOf(other)) < 0).toBe(one < other)
     })
-    fc.assert(property, { numRuns: runs(200) })
+    await fc.assert(property, { numRuns: runs(200) })
   })
 })
 

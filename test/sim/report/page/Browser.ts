@@ -3,7 +3,7 @@
  * only keeps the texts that are written on it.
  */
 import { assert } from "@effect/vitest"
-import { builtinEnvironments } from "vitest/environments"
+import { builtinEnvironments } from "vitest/runtime"
 
 /** The parts of the DOM that are needed here. The tests are compiled without its types. */
 interface Element {
