@@ -1,9 +1,8 @@
 /**
- * The three typed APIs behind one interface, for calls.mjs. The methods of `calls` return a promise
+ * The two typed APIs behind one interface, for calls.mjs. The methods of `calls` return a promise
  * or an effect, and `loop` repeats one of them while `next` returns a number. With Effect, that
  * loop is one fiber.
  */
-import { registerHooks } from "node:module"
 
 const promise = async (place, options) => {
   const library = await import("raftcache/promise")
@@ -32,12 +31,11 @@ const promise = async (place, options) => {
   }
 }
 
-const withEffect = async (entrance, place, options) => {
-  const effect = await import("effect")
-  const { Effect, Either, Layer, ManagedRuntime, Option, Result, Schema, Stream } = effect
-  const quiet = effect.Logger.minimumLogLevel?.(effect.LogLevel.Warning) ??
-    Layer.succeed(effect.References.MinimumLogLevel, "Warn")
-  const { Keys, Lease, Messages, RaftCache } = await import(entrance)
+const withEffect = async (place, options) => {
+  const { Effect, Layer, ManagedRuntime, Option, References, Result, Schema, Stream } =
+    await import("effect")
+  const quiet = Layer.succeed(References.MinimumLogLevel, "Warn")
+  const { Keys, Lease, Messages, RaftCache } = await import("raftcache")
   const runtime = ManagedRuntime.make(
     Layer.provide(RaftCache[place === "client" ? "layerClient" : "layer"](options), quiet)
   )
@@ -55,7 +53,6 @@ const withEffect = async (entrance, place, options) => {
     active: boolean,
     owner
   })
-  const succeed = Either?.right ?? Result.succeed
   const lifted = (load) => load && ((ids) => Effect.sync(() => load(ids)))
   return {
     close: () => runtime.dispose(),
@@ -69,7 +66,7 @@ const withEffect = async (entrance, place, options) => {
       channel: Messages.channel,
       hold: (name) => Lease.hold(name, () => Effect.void),
       copy: (from, to) =>
-        RaftCache.transaction((tx) => succeed(tx.set(to, Option.getOrThrow(tx.get(from)))), {
+        RaftCache.transaction((tx) => Result.succeed(tx.set(to, Option.getOrThrow(tx.get(from)))), {
           keys: [from]
         }),
       list: (prefix) => Stream.runCount(Keys.withPrefix(prefix))
@@ -81,15 +78,4 @@ const withEffect = async (entrance, place, options) => {
   }
 }
 
-/** This project has Effect 4 under another name than its users. */
-const resolve = (name, context, next) => next(name === "effect" ? "effect-4" : name, context)
-
-/** Effect 4 is last, because all later imports of Effect get it. */
-export const open = {
-  promise,
-  effect3: (place, options) => withEffect("raftcache", place, options),
-  effect4: (place, options) => {
-    registerHooks({ resolve })
-    return withEffect("raftcache/effect4", place, options)
-  }
-}
+export const open = { promise, effect: withEffect }

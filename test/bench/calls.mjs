@@ -4,7 +4,7 @@
  * and of its protocol, and not that of Raft. As a `client`, the API uses the same node as ioredis.
  * As a `member`, this process is the third node, so its CPU time includes that of a node.
  *
- *   npm run bench -- calls [--apis promise,effect3,effect4] [--places client,member]
+ *   npm run bench -- calls [--apis promise,effect] [--places client,member]
  *     [--only PATTERN] [--rounds 3]
  */
 import IoRedis from "ioredis"
@@ -17,7 +17,7 @@ import { median, row } from "./Table.mjs"
 
 const { values: flags } = parseArgs({
   options: {
-    apis: { type: "string", default: "promise,effect3,effect4" },
+    apis: { type: "string", default: "promise,effect" },
     places: { type: "string", default: "client,member" },
     only: { type: "string", default: "" },
     rounds: { type: "string", default: "3" }

@@ -2,7 +2,7 @@
  * `npm run bench -- reads` measures reads at a follower that is embedded in an application, in each
  * API, and at a follower's Redis port. All are compared with one Redis on the same machine.
  *
- *   npm run bench -- reads [--rounds 3] [--only promise,effect3,effect4,port]
+ *   npm run bench -- reads [--rounds 3] [--only promise,effect,port]
  */
 import IoRedis from "ioredis"
 import { parseArgs } from "node:util"

@@ -37,10 +37,10 @@ const { value } = Check.letrec((tie) => ({
   )
 }))
 
-it("a value comes back as it does from devalue, also with hundreds of shapes of rows", () => {
+it("a value comes back as it does from devalue, also with hundreds of shapes of rows", async () => {
   const formats = new Set<string>()
   const rows = Check.array(value, { maxLength: 150, size: "max" })
-  Check.assert(
+  await Check.assert(
     Check.property(rows, (distinct) => {
       // A lone row is stored without records.
       for (const row of distinct) {

@@ -2,7 +2,7 @@
  * Replicas may have different CPUs, so a command must not depend on one. Compares a node on this
  * machine with a node on arm64, which QEMU emulates. It needs no guest.
  */
-import { FastCheck as fc } from "effect"
+import * as fc from "fast-check"
 import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 import { afterAll, beforeAll, expect, it } from "vitest"
@@ -55,7 +55,8 @@ afterAll(cleanUp)
 it("arithmetic gives the same digits", async () => {
   const within = (limit: number) =>
     fc.noBias(fc.integer({ min: -1e6 * limit, max: 1e6 * limit })).map((it) => String(it / 1e6))
-  const commands = fc.sample(fc.tuple(within(180), within(85)), SAMPLES).flatMap(withNumbers)
+  const places = await fc.sample(fc.tuple(within(180), within(85)), { numRuns: SAMPLES })
+  const commands = places.flatMap(withNumbers)
   const [native, emulated] = await Promise.all(nodes.map(async (node) => {
     const [client, replies] = [await node.connect(), [] as Array<unknown>]
     for (const words of commands) replies.push([words.slice(-2), await client.send(...words)])
@@ -67,7 +68,11 @@ it("arithmetic gives the same digits", async () => {
 
 it("random conversations have the same replies, apart from chance and the clock", async () => {
   const pair = { ours: nodes[0]!.address, theirs: nodes[1]!.address }
-  for (const conversation of fc.sample(RandomConversation.conversation(() => true), SAMPLES)) {
+  for (
+    const conversation of await fc.sample(RandomConversation.conversation(() => true), {
+      numRuns: SAMPLES
+    })
+  ) {
     const { ours, theirs } = await Conversations.withBoth(pair, conversation)
     const at = Differences.find(conversation.turns, ours, theirs)
     expect(at === undefined || [conversation.turns[at], ours.replies[at], theirs.replies[at]])

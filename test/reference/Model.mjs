@@ -13,7 +13,7 @@ import { load as missingExports } from "typedoc-plugin-missing-exports"
 const root = normalizePath(join(import.meta.dirname, "../.."))
 
 /** What several entry points share stands on the page of the first. The others follow these. */
-const FIRST = ["./promise", ".", "./effect4", "./promise/testing", "./testing"]
+const FIRST = ["./promise", ".", "./promise/testing", "./testing"]
 
 /** The most used exports, which begin a page or a namespace in this order. */
 const MOST_USED = [
@@ -46,7 +46,7 @@ const INTERNAL_FILE = /\/node_modules\/|\/Internals\.ts$/
 
 /** The types that an export names are described, too, if they are declared in these files. */
 const NAMED_TYPES =
-  /\/src\/(api\/|promise\/|cache\/|effect4\/|machine\/|testing\/|live\/NodeOptions|adapters\/Opening)/
+  /\/src\/(api\/|promise\/|cache\/|effect\/|machine\/|testing\/|live\/NodeOptions|adapters\/Opening)/
 
 const entryPoints = () => {
   const { exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
@@ -118,7 +118,7 @@ const targetOf = (reflection) => {
 /** Its `Omit` and `Pick` of other options say less than its comment. */
 export const isDerived = (reflection) =>
   reflection.name === "Options" && reflection.type?.type === "intersection" &&
-  fileOf(reflection).includes("/src/effect4/")
+  fileOf(reflection).includes("/src/effect/")
 
 const fileOf = ({ sources }) => sources?.[0].fullFileName ?? ""
 

@@ -10,8 +10,7 @@ const WITH_EFFECT =
 schemas of Effect, and a secret may be a \`Redacted\`.`
 
 const NOTES = {
-  "raftcache.md": WITH_EFFECT,
-  "effect4.md": `${WITH_EFFECT} Where Effect 3 has \`Either\`, Effect 4 has \`Result\`.`
+  "raftcache.md": WITH_EFFECT
 }
 
 const groupBy = (list, keyOf) => {
@@ -71,25 +70,9 @@ const mentionOf = (member, { anchor, page }, from) =>
     ? `[${code(member.name)}](${page === from ? "" : page}#${anchorOfMember(anchor, member)})`
     : code(member.name)
 
-const codeIn = (item) => describe(item, []).match(/```[^]*?```/g)?.join()
-
-/**
- * The function for Effect 3 with the name, the signature and the examples of one for Effect 4.
- * Layers have none: they differ in when they are ready.
- */
-const twinOf = (item, all) =>
-  item.page === "effect4.md" && !item.name.includes(".layer") &&
-    item.reflection.signatures !== undefined
-    ? all.find((it) =>
-      it.page === "raftcache.md" && it.name === item.name && codeIn(it) === codeIn(item)
-    )
-    : undefined
-
-const bodyOf = (item, homeOf, all) => {
+const bodyOf = (item, homeOf) => {
   const { page, reflection } = item
   if (homeOf(reflection) !== item) return `See ${linkTo(homeOf(reflection), page)}.`
-  const twin = twinOf(item, all)
-  if (twin !== undefined) return `Like ${linkTo(twin, page)} for Effect 3.`
   const groups = groupBy(membersOf(reflection), (member) => homeOf(member) ?? item)
   const own = groups.find(([home]) => home === item)?.[1] ?? []
   const shared = groups.filter(([home]) => home !== item).map(([home, members]) =>
@@ -138,7 +121,7 @@ export const pagesOf = (entries) => {
       contentsOf(located[at], homeOf),
       groupBy(located[at], ({ group }) => group).flatMap(([group, items]) => [
         `## ${group}`,
-        ...items.flatMap((item) => [`### ${item.name}`, bodyOf(item, homeOf, located.flat())])
+        ...items.flatMap((item) => [`### ${item.name}`, bodyOf(item, homeOf)])
       ])
     ) + "\n"
   ])

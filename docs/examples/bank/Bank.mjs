@@ -9,9 +9,9 @@ export const owners = ["ann", "bob", "cid"]
 const OPENING = 100
 
 const Transfer = Schema.Struct({
-  from: Schema.Literal(...owners),
-  to: Schema.Literal(...owners),
-  amount: Schema.Int.pipe(Schema.between(1, 100))
+  from: Schema.Literals(owners),
+  to: Schema.Literals(owners),
+  amount: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 }))
 })
 
 const balanceOf = (accounts, owner) => Option.getOrElse(HashMap.get(accounts, owner), () => 0)
@@ -25,7 +25,7 @@ export const Bank = StateMachine.make({
     const paid = HashMap.set(accounts, from, balanceOf(accounts, from) - amount)
     return [HashMap.set(paid, to, balanceOf(paid, to) + amount), "done"]
   },
-  part: Schema.Tuple(Schema.String, Schema.Int),
+  part: Schema.Tuple([Schema.String, Schema.Int]),
   snapshot: (accounts) => HashMap.entries(accounts),
   restore: (parts) => HashMap.fromIterable(parts)
 })

@@ -16,12 +16,12 @@ const [, , id, peers = "n1=127.0.0.1:7301,n2=127.0.0.1:7302,n3=127.0.0.1:7303"] 
 
 const transfer = Effect.gen(function*() {
   const [from, to] = yield* Random.shuffle(owners)
-  return yield* Bank.submit({ from, to, amount: yield* Random.nextIntBetween(1, 101) })
+  return yield* Bank.submit({ from, to, amount: yield* Random.nextIntBetween(1, 100) })
 })
 
 const check = Effect.gen(function*() {
   for (const [name, holds] of Object.entries(invariants)) {
-    if (!(yield* Bank.read(holds))) yield* Effect.dieMessage(`broken: ${name}`)
+    if (!(yield* Bank.read(holds))) yield* Effect.die(new Error(`broken: ${name}`))
   }
 })
 

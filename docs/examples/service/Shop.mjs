@@ -2,7 +2,7 @@
  * A shop that runs in several processes. Everything that they share is in the cache. This file knows
  * nothing of HTTP, so it runs in real processes (run.mjs) and on simulated clusters (Shop.test.mjs).
  */
-import { Context, Data, Effect, Either, Layer, Option, Schedule, Schema, Stream } from "effect"
+import { Context, Data, Effect, Layer, Option, Result, Schedule, Schema, Stream } from "effect"
 import { Lease, Messages, RaftCache } from "raftcache"
 
 export class NoSuchItem extends Data.TaggedError("NoSuchItem") {}
@@ -13,7 +13,7 @@ export class TooManySignIns extends Data.TaggedError("TooManySignIns") {}
  * A system outside of the cluster, with `priceOf(item)` and `ship(id, order, token)`. It ships an
  * order once, however often it is asked, and refuses a lower token than its last. Tests have their own.
  */
-export class Warehouse extends Context.Tag("Warehouse")() {}
+export class Warehouse extends Context.Service()("Warehouse") {}
 
 /** A limit for each account, whichever processes are asked. */
 export const SIGN_INS_PER_MINUTE = 10
@@ -87,7 +87,7 @@ const counters = RaftCache.collection(Schema.Int, { prefix: "count:" })
 export const placeOrder = (account, id, item) =>
   Effect.flatMap(priceOf(item), (price) =>
     RaftCache.transaction((tx) =>
-      Either.gen(function*() {
+      Result.gen(function*() {
         const placed = yield* orders.in(tx).get(`${account}/${id}`)
         if (Option.isSome(placed)) return placed.value
         const last = Option.getOrElse(yield* counters.in(tx).get("orders"), () => 0)
@@ -100,7 +100,7 @@ export const placeOrder = (account, id, item) =>
 
 /** Names a mode, because a near cache may not know yet of an order that another process placed. */
 export const orderOf = (account, id) =>
-  Effect.flatten(orders.get(`${account}/${id}`, "linearizable"))
+  Effect.flatMap(orders.get(`${account}/${id}`, "linearizable"), Effect.fromOption)
 
 /** Messages to the customers of all processes. */
 export const notices = Messages.channel("notices", Schema.Struct({ text: Schema.String }))
@@ -123,7 +123,7 @@ const shipping = Lease.singleton(
 )
 
 /** What runs in every process, beside the requests. */
-export const ShippingLive = Layer.scopedDiscard(shipping.pipe(
+export const ShippingLive = Layer.effectDiscard(shipping.pipe(
   Effect.tapError((error) => Effect.logWarning("Shipping continues in a second.", error)),
   Effect.retry(Schedule.spaced("1 second")),
   Effect.forkScoped

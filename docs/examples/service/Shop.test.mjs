@@ -1,6 +1,7 @@
 /** Runs the shop on simulated clusters, whose processes crash, stop and are cut off. */
 import { assert, describe, it } from "@effect/vitest"
-import { Array, Effect, Layer, Logger, LogLevel, Random, Schedule, Stream, TestClock } from "effect"
+import { Array, Effect, Fiber, Layer, Logger, Random, Schedule, Stream } from "effect"
+import { TestClock } from "effect/testing"
 import { Lease, RaftCache } from "raftcache"
 import { ClusterTest } from "raftcache/testing"
 import * as Shop from "./Shop.mjs"
@@ -14,16 +15,16 @@ const WarehouseTest = Layer.sync(Shop.Warehouse, () => {
     asked,
     tokens,
     priceOf: (item) =>
-      Effect.as(Effect.zipRight(Effect.sync(() => asked.push(item)), Effect.sleep("1 second")), 5),
+      Effect.as(Effect.andThen(Effect.sync(() => asked.push(item)), Effect.sleep("1 second")), 5),
     ship: (_id, _order, token) =>
-      Effect.repeatN(Effect.delay(Effect.sync(() => tokens.push(token)), "100 millis"), 9)
+      Effect.repeat(Effect.delay(Effect.sync(() => tokens.push(token)), "100 millis"), { times: 9 })
   }
 })
 
 const run = (options, test) =>
   ClusterTest.run(
     options,
-    Effect.provide(test, [WarehouseTest, Logger.minimumLogLevel(LogLevel.None)])
+    Effect.provide(test, [WarehouseTest, Logger.layer([])])
   )
 
 const atOnce = { concurrency: "unbounded" }
@@ -73,12 +74,12 @@ describe("the shop", () => {
       Effect.gen(function*() {
         const signIn = (at) =>
           Effect.delay(ClusterTest.on(NODES[at % 3], Shop.signIn("ann")), `${at} seconds`)
-        const signIns = yield* Effect.all(Array.makeBy(20, signIn), { ...atOnce, mode: "either" })
-        const sessions = Array.getRights(signIns)
+        const signIns = yield* Effect.all(Array.makeBy(20, signIn), { ...atOnce, mode: "result" })
+        const sessions = Array.getSuccesses(signIns)
         assert.isAtMost(sessions.length, 10)
         // Without an answer, a sign-in may be counted or not.
         const isUnanswered = ({ _tag }) => _tag !== "TooManySignIns"
-        const unanswered = Array.getLefts(signIns).filter(isUnanswered)
+        const unanswered = Array.getFailures(signIns).filter(isUnanswered)
         assert.isAtLeast(sessions.length + unanswered.length, 10)
       })
     ))
@@ -89,14 +90,14 @@ describe("the shop", () => {
       Effect.gen(function*() {
         const { asked } = yield* Shop.Warehouse
         const priceIn = (node) => ClusterTest.on(node, Shop.priceOf("tea"))
-        const first = yield* Effect.fork(Effect.flip(priceIn("n1")))
+        const first = yield* Effect.forkChild(Effect.flip(priceIn("n1")))
         yield* Effect.sleep("500 millis")
-        const others = yield* Effect.fork(Effect.forEach(["n2", "n2", "n3"], priceIn, atOnce))
+        const others = yield* Effect.forkChild(Effect.forEach(["n2", "n2", "n3"], priceIn, atOnce))
         yield* Effect.sleep("100 millis")
         assert.deepStrictEqual(asked, ["tea"])
         yield* ClusterTest.crash("n1")
-        assert.strictEqual((yield* first)._tag, "ProcessEnded")
-        assert.deepStrictEqual(yield* others, [5, 5, 5])
+        assert.strictEqual((yield* Fiber.join(first))._tag, "ProcessEnded")
+        assert.deepStrictEqual(yield* Fiber.join(others), [5, 5, 5])
         assert.deepStrictEqual(asked, ["tea", "tea"])
       })
     ))
@@ -123,13 +124,13 @@ describe("the shop", () => {
           (incoming) => Stream.runCollect(Stream.take(incoming, 2))
         ))
         const listen = (node) => ClusterTest.on(node, twoNotices)
-        const received = yield* Effect.fork(Effect.forEach(NODES, listen, atOnce))
+        const received = yield* Effect.forkChild(Effect.forEach(NODES, listen, atOnce))
         yield* Effect.sleep("1 second")
         yield* ClusterTest.partition("n3")
         yield* ClusterTest.on("n1", Shop.notices.publish({ text: "open" }))
         yield* ClusterTest.on("n2", Shop.notices.publish({ text: "closed" }))
         yield* ClusterTest.heal
-        for (const notices of yield* received) {
+        for (const notices of yield* Fiber.join(received)) {
           assert.deepStrictEqual([...notices], [{ text: "open" }, { text: "closed" }])
         }
       })
@@ -159,7 +160,7 @@ describe("the shop", () => {
       { seeds: 2 },
       Effect.gen(function*() {
         for (const node of NODES) {
-          yield* Effect.fork(ClusterTest.launch(node, Shop.ShippingLive))
+          yield* Effect.forkChild(ClusterTest.launch(node, Shop.ShippingLive))
         }
         yield* placeOrders("ann")
         const [{ node, token }] = yield* persist(Lease.holders("shipping"))

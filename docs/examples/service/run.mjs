@@ -19,13 +19,13 @@ const maxAge = Number(process.env.MAX_AGE_MILLIS ?? 100)
 
 const CacheLive = where.includes(":")
   ? RaftCache.layerClient({ at: where, near: { maxAge }, wait: false })
-  : RaftCache.layer({ id: where, peers, data: `./data/shop-${where}` })
+  : RaftCache.layer({ id: where, peers, data: `./data/shop-${where}`, wait: false })
 
 const status = Effect.flatMap(RaftCache.RaftCache, (cache) => cache.status)
 
 /** For `PUT /orders/7?item=tea`, `name` is "7", and `query` is { item: "tea" }. */
 const routes = {
-  "GET /health": () => Effect.zipRight(RaftCache.ready, status),
+  "GET /health": () => Effect.andThen(RaftCache.ready, status),
   "GET /metrics": () => RaftCache.metrics,
   "POST /sessions": ({ name }) => Shop.signIn(name),
   "GET /prices": ({ name }) => Shop.priceOf(name),
@@ -43,7 +43,7 @@ const routes = {
 const CODES = {
   Invalid: 400,
   NotSignedIn: 401,
-  NoSuchElementException: 404,
+  NoSuchElementError: 404,
   NoSuchItem: 404,
   TooManySignIns: 429,
   Unavailable: 503,
@@ -61,7 +61,7 @@ const answer = ({ headers, method, url }) =>
     return [200, yield* route({ account, name, query: Object.fromEntries(searchParams) })]
   }).pipe(
     Effect.catchIf(({ _tag }) => _tag in CODES, ({ _tag }) => Effect.succeed([CODES[_tag], _tag])),
-    Effect.catchAllCause((cause) => Effect.as(Effect.logError(cause), [500, "Error"]))
+    Effect.catchCause((cause) => Effect.as(Effect.logError(cause), [500, "Error"]))
   )
 
 /** Sends notices until the connection is closed. A browser's `EventSource` opens it again. */
@@ -69,13 +69,15 @@ const sendNotices = (response) =>
   Effect.gen(function*() {
     const incoming = yield* Shop.notices.subscribe
     response.writeHead(200, { "content-type": "text/event-stream" }).flushHeaders()
-    const closed = Effect.async((resume) => void response.once("close", () => resume(Effect.void)))
+    const closed = Effect.callback((resume) =>
+      void response.once("close", () => resume(Effect.void))
+    )
     const send = (notice) =>
       Effect.sync(() => void response.write(`data: ${JSON.stringify(notice)}\n\n`))
     yield* Effect.raceFirst(Stream.runForEach(incoming, send), closed)
   }).pipe(Effect.scoped, Effect.ensuring(Effect.sync(() => response.end())))
 
-const HttpLive = Layer.scopedDiscard(Effect.gen(function*() {
+const HttpLive = Layer.effectDiscard(Effect.gen(function*() {
   const scope = yield* Effect.scope
   const requests = yield* FiberSet.make()
   const run = yield* FiberSet.runtime(requests)()
@@ -90,7 +92,7 @@ const HttpLive = Layer.scopedDiscard(Effect.gen(function*() {
     const isStream = request.method === "GET" && request.url === "/notices"
     run(isStream ? Effect.forkIn(sendNotices(response), scope) : respond(request, response))
   })
-  yield* Effect.async((resume) => {
+  yield* Effect.callback((resume) => {
     server.once("error", (error) => resume(Effect.fail(error)))
     server.listen(
       Number(port),
@@ -101,7 +103,7 @@ const HttpLive = Layer.scopedDiscard(Effect.gen(function*() {
   // Answers what was accepted. Then the node transfers its leadership and stops.
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => server.close()).pipe(
-      Effect.zipRight(FiberSet.awaitEmpty(requests)),
+      Effect.andThen(FiberSet.awaitEmpty(requests)),
       Effect.ensuring(Effect.sync(() => server.closeAllConnections()))
     )
   )
@@ -112,7 +114,7 @@ const PRICES = new Map([["coffee", 7], ["tea", 5]])
 /** Stands for a slow system that the processes share. */
 const WarehouseLive = Layer.succeed(Shop.Warehouse, {
   priceOf: (item) =>
-    Effect.fromNullable(PRICES.get(item)).pipe(
+    Effect.fromNullishOr(PRICES.get(item)).pipe(
       Effect.mapError(() => new Shop.NoSuchItem()),
       Effect.delay("50 millis")
     ),
@@ -123,5 +125,5 @@ const WarehouseLive = Layer.succeed(Shop.Warehouse, {
 RaftCache.launch(Layer.merge(HttpLive, Shop.ShippingLive)).pipe(
   Effect.provide(WarehouseLive),
   Effect.provide(CacheLive),
-  NodeRuntime.runMain({ disablePrettyLogger: true })
+  NodeRuntime.runMain
 )

@@ -1,7 +1,5 @@
 /** Runs a test once for each seed, and explains its failure. */
-import * as MachineCalls from "../../promise/node/MachineCalls.js"
 import * as NodeCode from "../../promise/NodeCode.js"
-import type { MachineDefinition } from "../../promise/PromiseMachine.js"
 import * as FailureReport from "../FailureReport.js"
 import * as TestOptions from "../TestOptions.js"
 import type { Cluster, Options } from "./Api.js"
@@ -121,30 +119,7 @@ const reduced = async <A>(
   ])
 }
 
-/**
- * Runs `test` on a simulated cluster, once for each seed, and returns its last result. Within it,
- * timers, dates, random numbers, `connect`, `open`, Redis clients, servers and `fetch` are
- * simulated. If it fails, the error also has the seed, the faults and the last events.
- *
- * ```ts
- * await simulate({ seeds: 20 }, async (cluster) => {
- *   const cache = await connect(cluster.url)
- *   await cluster.crash(await cluster.leader())
- *   assert.equal(await cache.increment("visits"), 1)
- * })
- * ```
- */
-export const simulate = async <A>(
-  options: Options,
-  test: (cluster: Cluster) => A | PromiseLike<A>
-): Promise<A> => {
-  const definition = options?.machine as
-    | MachineDefinition<unknown, unknown, unknown, unknown>
-    | undefined
-  return await simulateMachine(options, definition && MachineCalls.machineOf(definition), test)
-}
-
-/** Like `simulate`, with a state machine of any entrance in place of the option `machine`. */
+/** `simulate` of Helpers.ts, with a state machine of either entrance in place of that option. */
 export const simulateMachine = async <A>(
   options: Options,
   machine: Settings.Machine | undefined,

@@ -4,6 +4,5 @@
  */
 export type * from "./Api.js"
 export { entry } from "./entry/Entry.js"
-export { checkMachine, failing } from "./Helpers.js"
+export { checkMachine, failing, simulate } from "./Helpers.js"
 export { ProcessEnded } from "./ProcessEnded.js"
-export { simulate } from "./Simulate.js"
