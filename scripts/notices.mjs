@@ -11,7 +11,7 @@ const RULE = `\n\n${"-".repeat(80)}\n\n`
 /** The innermost package of a path. esbuild writes forward slashes on Windows, too. */
 const PACKAGE_FOLDER = /^(.*\/)?node_modules\/(@[^/]+\/)?[^/]+/
 const LICENCE_FILE = /^(licen[cs]e|copying)/i
-const NOTICE_FILE = /^notice/i
+const NOTICE_FILE = /^(third.party.)?notice/i
 
 /** A block comment, or a run of line comments, at the start of a line. */
 const COMMENT = /^[ \t]*\/\*[^]*?\*\/|(^[ \t]*\/\/.*\r?\n)+/gm

@@ -15,7 +15,7 @@ import * as SystemTime from "./SystemTime.js"
 const defaultClock = Context.get(Context.empty(), Clock.Clock)
 
 /** Effect's own takes `Math.random`, which tests replace. */
-const random = SeededRandom.fromWords(() => randomInt(2 ** 32))
+const random = SeededRandom.fromDraw((arity) => randomInt(arity))
 
 /** A logger that throws would end the fiber that logs, such as the one that connects to a peer. */
 const guarded = (logger: Logger.Logger<unknown, unknown>): Logger.Logger<unknown, unknown> =>

@@ -1,10 +1,10 @@
-/** Effect's `Random` with a seed. `Random.withSeed` takes an effect, and a layer needs the service. */
+/** Effect's `Random` with a seed, as a service: `Random.withSeed` only wraps an effect. */
 import type { Random } from "effect"
-import * as Words from "../raft/Random.js"
+import * as PseudoRandom from "../base/PseudoRandom.js"
 
-/** `word` returns 32 random bits. */
-export const fromWords = (word: () => number): Random.Random => {
-  const bits53 = (): number => (word() >>> 11) * 2 ** 32 + word()
+/** `draw` gives the bits, up to 32 at a time. */
+export const fromDraw = (draw: PseudoRandom.Draw): Random.Random => {
+  const bits53 = (): number => draw(2 ** 21) * 2 ** 32 + draw(2 ** 32)
   return {
     nextDoubleUnsafe: () => bits53() / 2 ** 53,
     nextIntUnsafe: () => bits53() - 2 ** 52
@@ -12,11 +12,7 @@ export const fromWords = (word: () => number): Random.Random => {
 }
 
 /** The state has 32 bits: enough for simulations, and too few for the ids of real nodes. */
-export const make = (seed: string): Random.Random => {
-  let state = Words.seed(0, seed)
-  return fromWords(() => {
-    const [next, word] = Words.next(state)
-    state = next
-    return word
-  })
-}
+export const make = (seed: string): Random.Random =>
+  fromDraw(PseudoRandom.from(
+    [...seed].reduce((hash, letter) => PseudoRandom.mix(hash + letter.charCodeAt(0)), 1)
+  ))

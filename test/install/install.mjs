@@ -2,7 +2,7 @@
  * Installs the package as its users do, and runs its main job there: `npm run test:install`.
  *
  * Each installation begins with an empty folder. A package that is packed here is installed beside
- * Effect 3, Effect 4 and neither, where npm must not print a warning, and also runs on Bun and on
+ * Effect and without it, where npm must not print a warning, and also runs on Bun and on
  * Deno. The examples of the manual are installed from Git, by the lines above them.
  * publint, @arethetypeswrong/cli and TypeScript 5 check how other tools resolve the package.
  * webpack, esbuild, Rollup and Jest must cope with a node that is loaded late.
@@ -35,19 +35,9 @@ const npm = async (folder, ...words) => {
 
 /** What an application beside this version of Effect can import, and a program that does it. */
 const programs = {
-  "effect@3": `
-    import { Effect } from "effect"
-    import { RaftCache } from "raftcache"
-    const program = Effect.gen(function*() {
-      const cache = yield* RaftCache.RaftCache
-      yield* cache.set("greeting", "hello")
-      return yield* cache.get("greeting")
-    })
-    const { value } = await Effect.runPromise(Effect.provide(program, RaftCache.layerMemory))
-    console.log(value)`,
   "effect@4": `
     import { Effect } from "effect"
-    import { RaftCache } from "raftcache/effect4"
+    import { RaftCache } from "raftcache"
     const program = Effect.gen(function*() {
       const cache = yield* RaftCache.RaftCache
       yield* cache.set("greeting", "hello")
@@ -153,7 +143,7 @@ const runTest = async (folder, code) => {
   await execute("npx", ["--no", "vitest", "run"], { cwd: folder })
 }
 
-/** npm must choose Effect 4, although the adapters of raftcache are for Effect 3. */
+/** npm must choose Effect 4. */
 const checkDefaults = async (parent, source) => {
   const folder = mkdtempSync(join(parent, "defaults-"))
   writeFileSync(join(folder, "package.json"), "{}")

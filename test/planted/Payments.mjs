@@ -1,8 +1,8 @@
 /** An application with Effect 4. Its bug: it repeats a write whose outcome is unknown. */
 import { Effect, Option, Random, Result, Schedule } from "effect"
 import assert from "node:assert/strict"
-import { RaftCache } from "raftcache/effect4"
-import { ClusterTest } from "raftcache/effect4/testing"
+import { RaftCache } from "raftcache"
+import { ClusterTest } from "raftcache/testing"
 
 const payOnce = (id) =>
   RaftCache.transaction((tx) => {

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url"
 import { freePorts, temporaryFolder } from "./Cluster.js"
 import { Program } from "./Program.js"
 
-export const APIS = ["promise", "effect3", "effect4"] as const
+export const APIS = ["promise", "effect"] as const
 
 const IDS = ["n1", "n2", "n3"]
 

@@ -1,12 +1,10 @@
 /**
- * The three embedded APIs of the built package, behind one interface (EmbeddedMember.mjs).
+ * The two embedded APIs of the built package, behind one interface (EmbeddedMember.mjs).
  *
  * `repeat(operation, reads, next)` calls the operation with the key that `next` returns, and passes
  * each result to `next`, until that returns undefined. It waits for nothing else, and with Effect it
  * is one fiber.
  */
-import { registerHooks } from "node:module"
-
 export const VALUE = "x".repeat(256)
 const USER = { name: "Ann", age: 41, isAdmin: false }
 const USERS = { prefix: "user:", ttl: "1 hour" }
@@ -70,17 +68,7 @@ const withEffect = async ({ Effect, ManagedRuntime, Option, Schema }, { RaftCach
   }
 }
 
-/** This project has Effect 4 under another name than its users. */
-const resolve = (name, context, next) => next(name === "effect" ? "effect-4" : name, context)
+const effect = async (options) =>
+  withEffect(await import("effect"), await import("raftcache"), options)
 
-const effect = (entrance) => async (options) =>
-  withEffect(await import("effect"), await import(entrance), options)
-
-export const open = {
-  promise,
-  effect3: effect("raftcache"),
-  effect4: (options) => {
-    registerHooks({ resolve })
-    return effect("raftcache/effect4")(options)
-  }
-}
+export const open = { promise, effect }

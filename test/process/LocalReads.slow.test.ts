@@ -137,12 +137,12 @@ const lead = async (cluster: Cluster, node: Node): Promise<void> => {
 }
 
 describe("local reads of an application", () => {
-  const APIS = [["promise", []], ["effect3", ["effect"]], ["effect4", ["effect-4"]]] as const
+  const APIS = [["promise", []], ["effect", ["effect"]]] as const
 
   const call = async <A>({ redisPort }: Node, ...words: ReadonlyArray<string>): Promise<A> =>
     await (await fetch(`http://127.0.0.1:${redisPort}/${words.join("/")}`)).json() as A
 
-  it("are answered by its follower, with every acknowledged write, in all three APIs", async () => {
+  it("are answered by its follower, with every acknowledged write, in both APIs", async () => {
     const cluster = await Cluster.make({ flags, size: 1 + APIS.length })
     const [server, ...members] = cluster.nodes as [Node, ...Array<Node>]
     for (const [at, [api, packages]] of APIS.entries()) {

@@ -32,9 +32,9 @@ describe("a process that gives up a lock and exits at once does not get the lock
     const [{ lease }, ttl, signal] = [cache, "1h", AbortSignal.timeout(300)]
     await ${call}.catch(${exit})`
 
-  const withEffect = (from: string) => (at: string) => `
+  const withEffect = (at: string) => `
     import { Effect } from "effect"
-    import { Lease, RaftCache } from "${from}"
+    import { Lease, RaftCache } from "raftcache"
     await Lease.hold("a", () => Effect.void, { ttl: "1h" }).pipe(
       Effect.timeout(300),
       Effect.match({ onFailure: ${exit}, onSuccess: () => {} }),
@@ -47,8 +47,7 @@ describe("a process that gives up a lock and exits at once does not get the lock
     ["by a signal", withPromises(`lease.acquire("a", { ttl, signal })`)],
     ["of a singleton", withPromises(`lease.singleton("a", () => {}, { ttl, signal })`)],
     ["by close", withPromises(`(setTimeout(cache.close, 300), lease.acquire("a", { ttl }))`)],
-    ["by an interruption in Effect 3", withEffect("raftcache"), "effect"],
-    ["by an interruption in Effect 4", withEffect("raftcache/effect4"), "effect-4"]
+    ["by an interruption in Effect", withEffect, "effect"]
   ])("%s", async (_, program, ...packages) => {
     const at = await serve()
     await using cache = await connect({ at, requestTimeout: "1m" })

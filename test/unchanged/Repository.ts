@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, expect } from "vitest"
 import { runScript } from "../Script.js"
 
 const TESTS = [
-  "effect4",
+  "effect",
   "entrances",
   "Installed.ts",
   "kv",

@@ -31,6 +31,7 @@ export class ReadyTasks {
   readonly #keys = new WeakMap<object, number>()
   #nextKey = 1
   #isOpen = false
+  #intrusion: Error | undefined
   /** If it is set, `add` may be called outside of `run`. It must schedule an event. */
   onOutside: (() => void) | undefined
 
@@ -43,6 +44,7 @@ export class ReadyTasks {
    * `TASKS_LIMIT`.
    */
   run(event: () => void): boolean {
+    if (this.#intrusion !== undefined) throw this.#intrusion
     this.#isOpen = true
     try {
       event()
@@ -67,17 +69,21 @@ export class ReadyTasks {
   }
 
   /**
-   * Adds a task that is ready. Throws outside of `run`: only simulated events may wake fibers, not
-   * real promises, timers or sockets.
+   * Adds a task that is ready. Outside of `run` that is an error: only simulated events may wake
+   * fibers, not real promises, timers or sockets. For a fiber, the next `run` throws it.
    */
   add(scheduler: SimScheduler, task: Tasks.Task, owner: object | undefined): void {
     if (!this.#isOpen && this.onOutside !== undefined) this.onOutside()
     else if (!this.#isOpen) {
-      throw new Error(
+      const error = new Error(
         `a fiber of ${scheduler.name} was woken from outside the simulation: it waited ` +
           "for a real promise, timer or socket. Simulated code may wait only for Effect's " +
           "Clock and for the simulated network and disk."
       )
+      if (owner === undefined) throw error
+      // Effect would catch the error, and end the fiber with it, which nobody may notice.
+      this.#intrusion ??= error
+      return
     }
     this.#ready.push({ scheduler, task, key: this.#keyOf(owner) })
   }

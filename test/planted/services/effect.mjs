@@ -4,7 +4,7 @@ import { Effect, Layer, Schema } from "effect"
 import { HttpRouter } from "effect/http"
 import { HttpApi, HttpApiBuilder, HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 import { createServer } from "node:http"
-import { RaftCache } from "raftcache/effect4"
+import { RaftCache } from "raftcache"
 const Api = HttpApi.make("api").add(
   HttpApiGroup.make("visits").add(HttpApiEndpoint.get("count", "/", { success: Schema.Number }))
 )

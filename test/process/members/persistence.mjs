@@ -1,7 +1,7 @@
 // Uses the services of effect/persistence while its test kills the leader, and prints the results.
 import { Effect, Exit, Fiber, Layer, Queue, Schema } from "effect"
 import { KeyValueStore, PersistedQueue, Persistence, RateLimiter, Redis } from "effect/persistence"
-import { layerKeyValueStore, layerRedis, RaftCache } from "raftcache/effect4"
+import { layerKeyValueStore, layerRedis, RaftCache } from "raftcache"
 
 const options = { ...JSON.parse(process.argv[2]), requestTimeout: "1 minute" }
 

@@ -130,7 +130,7 @@ describe("a change of leader", () => {
       // Go on to the next leader whenever the server has looked at the last one.
       for (const leader of ["n1", undefined, "n1", "n2", "n2"]) {
         yield* Effect.callback<void>((resume) => {
-          const get = () => (resume(Effect.void), leader)
+          const get = () => (queueMicrotask(() => resume(Effect.void)), leader)
           Object.defineProperty(node, "leader", { get })
         })
       }

@@ -97,7 +97,7 @@ describe("a simulated scheduler", () => {
     assert.isEmpty(log)
   })
 
-  it("throws if a fiber is woken from outside of the simulation, and names it", () => {
+  it("throws if a fiber is woken from outside of the simulation, and names its process", () => {
     const { scheduler, tasks } = make()
     let wake: (effect: Effect.Effect<void>) => void = nothing
     tasks.run(() =>
@@ -108,7 +108,8 @@ describe("a simulated scheduler", () => {
         })
       )
     )
-    assert.throws(() => wake(Effect.void), /fiber #\d+ of n1 was woken from outside the simulation/)
+    wake(Effect.void)
+    assert.throws(() => tasks.run(nothing), /fiber of n1 was woken from outside the simulation/)
   })
 
   it("throws if fibers wake each other endlessly", () => {
