@@ -6,7 +6,8 @@ import * as FolderLock from "../../src/live/FolderLock.js"
 
 FolderLock.acquire(process.argv[2]!).pipe(
   Effect.andThen(Effect.sync(() => process.stdout.write("held\n"))),
-  Effect.andThen(Effect.never),
+  // `Effect.never` would not keep the process alive.
+  Effect.andThen(Effect.sleep("1 hour")),
   Effect.scoped,
   Effect.runFork
 )

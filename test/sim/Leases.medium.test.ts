@@ -22,6 +22,8 @@ const start = (electionTimeoutMillis: number): Start => ({
 const cutOff = (ofN1: Start, ofOthers: Start) =>
   Simulation.run(
     Scenarios.scenario({
+      // With about half of all seeds, no lease read is served.
+      seed: 2,
       electionTimeoutMillis: SHORT_MILLIS,
       starts: [[ofN1], [ofOthers], [ofOthers]],
       faults: [

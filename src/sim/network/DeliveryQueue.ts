@@ -47,6 +47,8 @@ export const make: Effect.Effect<DeliveryQueue, never, Scope.Scope> = Effect.gen
       yield* next === undefined
         ? added.await
         : Effect.timeoutOption(added.await, Math.max(0, next.instantMillis - now))
+      // Effect's own scheduler runs a woken fiber at once, and so within `add`.
+      yield* Effect.yieldNow
     }
   })
   yield* Effect.forkScoped(pump)
