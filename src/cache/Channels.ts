@@ -1,6 +1,6 @@
 /** Carries out the calls of a channel (Messages.ts), whatever library its schema is of. */
 import type { Result } from "effect"
-import { Cause, Deferred, Effect, Exit, Queue, Scope, Stream } from "effect"
+import { Cause, Deferred, Effect, Exit, Scope, Stream } from "effect"
 import type { Rejected, Subscriber } from "../access/Access.js"
 import * as Wakeups from "../access/Wakeups.js"
 import * as Arguments from "./Arguments.js"
@@ -9,6 +9,7 @@ import * as CacheError from "./CacheError.js"
 import { MessagesLost } from "./CacheError.js"
 import * as Call from "./Call.js"
 import * as KeyRequests from "./KeyRequests.js"
+import { Mailbox } from "./Mailbox.js"
 import type { Channel } from "./Messages.js"
 import * as RequestOptions from "./RequestOptions.js"
 import * as Requests from "./Requests.js"
@@ -20,6 +21,8 @@ const WAITING_LIMIT = 10_000
 
 /** Maximum total length of the messages that wait for a subscriber, in characters. */
 const WAITING_LENGTH = 16 * 1024 * 1024
+
+const DONE = Cause.fail(Cause.Done())
 
 /**
  * Subscribes until the scope closes. After the time limit of the calling effect, the subscription
@@ -65,11 +68,10 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
     const requests = yield* Requests.ofService
     const { intake } = requests
     if (intake.end !== undefined) return Stream.fromEffectDrain(intake.check)
-    const queue = yield* Queue.make<string, Unavailable | MessagesLost | Cause.Done>()
+    const mailbox = new Mailbox<string, Unavailable | MessagesLost | Cause.Done>()
     let [waiting, length] = [0, 0]
-    const fail = (message: string) =>
-      void Queue.failCauseUnsafe(queue, Cause.fail(new MessagesLost({ message })))
-    yield* Effect.addFinalizer(() => Queue.end(queue))
+    const fail = (message: string) => mailbox.end(Cause.fail(new MessagesLost({ message })))
+    yield* Effect.addFinalizer(() => Effect.sync(() => mailbox.end(DONE)))
     yield* listen(requests, wanted, {
       message: (payload) => {
         if (waiting >= WAITING_LIMIT || length > WAITING_LENGTH) {
@@ -78,21 +80,15 @@ const subscribe = (name: string): Channel<string>["subscribe"] =>
         const text = KeyRequests.textOf({ value: payload })
         waiting++
         length += text.length
-        Queue.offerUnsafe(queue, text)
+        mailbox.offer(text)
       },
       lost: () => fail(`this process has missed messages of the channel ${name}. Subscribe again`)
     })
     yield* Effect.acquireRelease(
-      Effect.sync(() =>
-        intake.onEnd((end) =>
-          Exit.isSuccess(end) ? Queue.endUnsafe(queue) : Queue.failCauseUnsafe(queue, end.cause)
-        )
-      ),
+      Effect.sync(() => intake.onEnd((end) => mailbox.end(Exit.isSuccess(end) ? DONE : end.cause))),
       (cancel) => Effect.sync(cancel)
     )
-    // A queue wakes its reader through the scheduler for a message, but at once for its end.
-    const next = Effect.onError(Queue.takeAll(queue), () => Wakeups.leave)
-    return Stream.map(Stream.fromPull(Effect.succeed(next)), (text) => {
+    return Stream.map(Stream.fromPull(Effect.succeed(mailbox.takeAll)), (text) => {
       waiting--
       length -= text.length
       return text

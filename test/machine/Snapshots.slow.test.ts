@@ -9,7 +9,7 @@ const Lowest = StateMachine.make({
   command: Schema.Struct({ price: Schema.optional(Schema.Number), note: Schema.String }),
   initial: Infinity,
   apply: (lowest, { price = Infinity }) => [Math.min(lowest, price), undefined],
-  part: Schema.Number,
+  part: Schema.Finite,
   snapshot: (lowest) => [lowest],
   restore: ([lowest]) => lowest!
 })
@@ -29,7 +29,7 @@ it.live("a node whose state does not fit into a snapshot warns, and keeps its lo
     })
     yield* Effect.gen(function*() {
       for (let count = 0; count < COMMANDS; count++) yield* Lowest.submit({ note: NOTE })
-      assert.match(yield* Deferred.await(warning), /lowest .* Expected number, actual null/)
+      assert.match(yield* Deferred.await(warning), /lowest .* Expected a finite number/)
       assert.strictEqual((yield* Lowest.status).snapshotIndex, 0)
       yield* Lowest.submit({ price: 5, note: "" })
     }).pipe(

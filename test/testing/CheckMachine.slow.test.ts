@@ -77,7 +77,7 @@ describe("a check of a state machine", () => {
     ["apply uses the clock of its node", { apply: (state) => [state, String(Date.now())] }],
     ["apply uses Math.random", { apply: (state) => [state, String(Math.random())] }],
     ["No snapshot of the state machine", {
-      part: Schema.Tuple([Schema.String, Schema.Number]),
+      part: Schema.Tuple([Schema.String, Schema.Finite]),
       snapshot: (state) => [...state, ["limit", Infinity]]
     }],
     ["restore does not return the state", {

@@ -183,7 +183,7 @@ describe("a test", () => {
     ))
 
   it("is told if it names a node that does not exist", async () => {
-    assert.include(await failureOf(ClusterTest.crash("n4")), "there is no node n4")
+    assert.include(await failureOf(ClusterTest.crash("n4")), "there is no machine n4")
   })
 })
 
@@ -202,7 +202,7 @@ describe("the application of a test", () => {
   it("fails the test if it fails", async () => {
     const application = Layer.effectDiscard(Effect.fail("no database"))
     const message = await failureOf(Effect.sleep("1 minute"), { application })
-    assert.match(message, /the application on n\d failed: .*no database/)
+    assert.match(message, /^no database\n/)
   })
 })
 
@@ -219,7 +219,7 @@ describe("a test that fails", () => {
     const message = await failureOf(failing, { seeds: 5 })
     assert.match(message, /^the third\n/)
     assert.include(message, "RAFTCACHE_SEED=3 npx vitest run test/testing/ClusterTest.slow.test.ts")
-    assert.match(message, /n1 answers client 1 .*: OK\n(.*\n)*.*n2 loses power/)
+    assert.match(message, /n1 answers n1: OK\n(.*\n)*.*n2 loses power/)
   })
 
   it("is run with one seed only if that is set in the environment", async () => {
@@ -235,12 +235,12 @@ describe("a test that fails", () => {
       Effect.suspend(() => Effect.sleep(`${++runs} seconds`)),
       Effect.fail("no")
     )
-    assert.include(await failureOf(test), "The same seed led to a different run")
+    assert.include(await failureOf(test, { twice: true }), "the same seed led to a different run")
   })
 
   it("names what it waits for if that will not happen", async () => {
     const test = Effect.andThen(ClusterTest.crash("n1"), ClusterTest.on("n1", get("a")))
-    assert.match(await failureOf(test), /the test is stuck: it waits for n1 to run/)
+    assert.match(await failureOf(test), /the test is stuck: [^]* n1 is down/)
   })
 
   it("ends after its time limit", async () => {

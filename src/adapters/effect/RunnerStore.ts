@@ -53,7 +53,7 @@ const makeLocks = (prefix: string, ttl: Duration.Input) =>
           if (Option.isNone(lease)) return yield* Scope.close(scope, Exit.void)
           held.set(shard, scope)
           yield* Effect.catch(lease.value.lost, () => release(shard)).pipe(
-            Effect.forkIn(scope)
+            Effect.forkIn(scope, { startImmediately: true })
           )
           yield* Scope.addFinalizer(scope, Effect.sync(() => held.delete(shard)))
         })

@@ -22,6 +22,12 @@ export class Absence {
     if (isPresent) this.#isLong = false
   }
 
+  /** What was lacking has just been there. If it lacks again, a new absence begins. */
+  end(): void {
+    this.#deadlineAtMillis = Infinity
+    this.#isLong = false
+  }
+
   /** Expires like a request, so a pause of the process is no outage. Returns the next deadline. */
   expire(nowMillis: number): number {
     this.#isLong ||= nowMillis >= this.#deadlineAtMillis
