@@ -15,7 +15,7 @@ export const itHolds = <Values extends [unknown, ...Array<unknown>]>(
     ...arbitraries,
     (...all) => check(all.slice(0, -1) as Values)
   )
-  it(name, own, () => fc.assert(property, fastCheck))
+  it(`${name}`, own, () => fc.assert(property, fastCheck))
 }
 
 /** The smallest value that was found for which `holds` is false. */

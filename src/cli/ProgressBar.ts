@@ -64,5 +64,5 @@ export const follow = (
     const draw = Effect.map(position, (at) => show(bar(at, columns())))
     yield* Effect.addFinalizer(() => erase)
     const drawing = Effect.forever(Effect.andThen(draw, Effect.sleep(REDRAW)))
-    yield* Effect.forkScoped(Effect.interruptible(drawing))
+    yield* Effect.forkScoped(drawing)
   })

@@ -1,5 +1,5 @@
 /** Logs the events of a node for operators, such as elections and changes of the members. */
-import { Effect, LogLevel } from "effect"
+import { Effect, type LogLevel } from "effect"
 import type { TransferFailure } from "../raft/Action.js"
 import type { Configuration } from "../raft/Configuration.js"
 import * as Configurations from "../raft/Configuration.js"

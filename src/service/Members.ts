@@ -24,7 +24,7 @@ export const PORT_LIMIT = 65_535
 
 /**
  * Parses `host:port`, with an IPv6 address in brackets. It may begin with `redis://` or `tcp://`.
- * The left side of the result is an error message.
+ * A failure is an error message.
  */
 export const parseAddress = (
   given: string
@@ -45,7 +45,7 @@ export const parseAddress = (
 export const formatAddress = ({ host, port }: { host: string; port: number }): string =>
   host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`
 
-/** Parses `id=host:port`. The left side of the result is an error message. */
+/** Parses `id=host:port`. A failure is an error message. */
 export const parseMember = (text: string): Result.Result<Member, string> => {
   const equals = text.indexOf("=")
   if (equals < 1) return Result.fail(`"${text}" is not id=host:port`)

@@ -126,7 +126,7 @@ const failure = (
     `  Simulation.simulate({ ${given}, record: "everything" })`,
     `To repeat the reduced run described above (found in ${runs} runs), save the JSON at the end ` +
     "of this message as replay.json, and run:",
-    `  const { decisions, scenario } = Either.getOrThrow(`,
+    `  const { decisions, scenario } = Result.getOrThrow(`,
     `    Replay.decode(readFileSync("replay.json", "utf8"))`,
     "  )",
     `  Simulation.run(scenario, { ${beside}, record: "everything" })`,

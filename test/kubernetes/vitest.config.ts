@@ -6,7 +6,6 @@ export default defineConfig({
     include: ["test/kubernetes/*.kubernetes.ts"],
     reporters: "verbose",
     // The tests mostly wait for probes and controllers.
-    minWorkers: 4,
     maxWorkers: 4,
     testTimeout: 10 * 60_000,
     hookTimeout: 60_000,

@@ -31,7 +31,7 @@ const pack = (): Buffer => {
 /** All tests install the same archive. */
 let archive: Buffer | undefined
 
-/** Installs the packed project like `npm install`, beside Effect 3 or without it. */
+/** Installs the packed project like `npm install`, beside Effect or without it. */
 const install = (folder: string, hasEffect: boolean): void => {
   const modules = join(folder, "node_modules")
   mkdirSync(modules)
@@ -122,15 +122,15 @@ describe("the README", () => {
 })
 
 /** Exports what it makes, so that its declarations name the types of the package. */
-const application = `import { Config, Effect, Either, Layer, Schema } from "effect"
+const application = `import { Config, Effect, Layer, Result, Schema } from "effect"
 import { Keys, Messages, RaftCache } from "raftcache"
 
 export const CacheLive = RaftCache.layer({ id: "n1", peers: "n1=127.0.0.1:7101", data: "data" })
 export const ConfiguredLive = RaftCache.layerConfig({
-  id: Config.string("CACHE_ID"),
-  peers: Config.string("CACHE_PEERS"),
+  id: Config.String("CACHE_ID"),
+  peers: Config.String("CACHE_PEERS"),
   data: Config.succeed("data"),
-  reads: Config.literal("linearizable", "lease")("CACHE_READS")
+  reads: Config.Literals(["linearizable", "lease"], "CACHE_READS")
 })
 
 export const status = Effect.flatMap(RaftCache.RaftCache, (cache) => cache.status)
@@ -147,7 +147,7 @@ export const sessions = RaftCache.collection(Schema.Struct({ account: Schema.Str
 })
 export const session = (id: string) => sessions.getAndTouch(id)
 export const renamed = sessions.modify("1", () => ({ account: "bob" }))
-export const counted = RaftCache.transaction((tx) => Either.right(tx))
+export const counted = RaftCache.transaction((tx) => Result.succeed(tx))
 export const notices = Messages.channel("notices")
 export const incoming = notices.subscribe
 export const cleared = Keys.deletePrefix("session:")

@@ -110,4 +110,4 @@ const subscribe = (address: Address, changed: ChangedKeys) =>
       message: `the source does not report its changes (${refusal.message}). Allow CLIENT ID, ` +
         `CLIENT TRACKING and the channel ${CHANNEL}, or stop its writers and omit --follow`
     })
-  }).pipe(Effect.interruptible) // `ScopedRef` acquires uninterruptibly, and time limits interrupt.
+  })

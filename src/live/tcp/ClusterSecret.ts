@@ -23,7 +23,7 @@ export const SECRETS_LIMIT = 2
 
 const MAKE_ONE = `Make a secret with "openssl rand -hex 32"`
 
-/** Reads one secret from each line that is not blank. The left side says what is wrong. */
+/** Reads one secret from each line that is not blank. A failure says what is wrong. */
 export const parse = (text: string): Result.Result<ReadonlyArray<string>, string> => {
   const secrets = text.split("\n").map((line) => line.trim()).filter((line) => line !== "")
   const problem = problemOf(secrets)

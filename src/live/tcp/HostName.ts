@@ -49,7 +49,7 @@ export const warnOfLoopback = (
     )
     : Effect.void
 
-/** Asks the resolver as `Net.connect` does. The left side of the result is an error message. */
+/** Asks the resolver as `Net.connect` does. A failure is an error message. */
 const ask = (host: string, done: (result: Result.Result<Found, string>) => void): void => {
   if (!isName(host)) return done(Result.succeed([{ address: host, family: isIP(host) }]))
   const hints = process.platform === "win32" ? 0 : Dns.ADDRCONFIG

@@ -44,7 +44,6 @@ export const findsTwin = (
   // A node refuses a hello with its own id. No member can have an id with a space.
   greet({ ...identity, nodeId: "a probe" }, identity.nodeId, address, tls).pipe(
     Effect.map((answer) => "processes" in answer && !Lineage.isUnrelated(lineage, answer)),
-    Effect.interruptible,
     Effect.timeout(TcpLink.DIAL_LIMIT_MILLIS),
     Effect.orElseSucceed(() => false)
   )

@@ -69,7 +69,7 @@ const read = (text: string): Option.Option<RedisUrl> =>
     }
   })
 
-/** The left side of the result is an error message. It never quotes a password. */
+/** A failure is an error message. It never quotes a password. */
 export const parse = (text: string): Result.Result<RedisUrl, string> =>
   split(text).filter((each) => Option.isSome(read(each))).length > 1
     ? Result.fail("there are several addresses, but only one can be used. Leave the others out")

@@ -51,9 +51,8 @@ export const close = (
     const serveWhile = function*(isNeeded: () => boolean) {
       while (isNeeded() && leftOf(SERVING_MILLIS) > 0) yield* Effect.sleep(POLL_MILLIS)
     }
-    // This runs in a finalizer, which a timeout can interrupt only if it is told so.
     const within = (millis: number, wait: Effect.Effect<void>) =>
-      Effect.timeoutOption(Effect.interruptible(wait), Math.min(millis, leftOf(CLOSING_MILLIS)))
+      Effect.timeoutOption(wait, Math.min(millis, leftOf(CLOSING_MILLIS)))
 
     waiters.stopPops()
     yield* serveWhile(() => connections.size > 0 && waiters.hasPopped(WORKERS_MILLIS))

@@ -25,5 +25,5 @@ export const follow = (
     const requests = yield* Effect.serviceOption(ReloadRequests)
     if (Option.isNone(requests)) return
     const each = Effect.all([requests.value.next, reloadUsers(server), tls?.reload ?? Effect.void])
-    yield* Effect.forkScoped(Effect.interruptible(Effect.forever(each)))
+    yield* Effect.forkScoped(Effect.forever(each))
   })

@@ -11,12 +11,12 @@ export const make = (
 ): Layer.Layer<Disk> =>
   Layer.effect(
     Disk,
-    Effect.map(Effect.context<never>(), (runtime) => {
+    Effect.map(Effect.context<never>(), (context) => {
       const run = (
         effect: Effect.Effect<void, DiskError>,
         done: (failure?: DiskError) => void
       ): void =>
-        void Effect.runCallbackWith(runtime)(effect, {
+        void Effect.runCallbackWith(context)(effect, {
           onExit: Exit.match({
             onFailure: (cause) => done(Option.getOrThrow(Cause.findErrorOption(cause))),
             onSuccess: () => done()

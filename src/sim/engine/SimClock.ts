@@ -3,7 +3,7 @@
  * may be wrong, may run too fast or too slow, and may jump. The monotonic clock may only run too
  * fast or too slow.
  */
-import { Clock, Duration, Effect } from "effect"
+import { type Clock, Duration, Effect } from "effect"
 import {
   READING_MILLIS,
   ROUND_TRIP_LIMIT_MILLIS,
