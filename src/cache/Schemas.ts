@@ -1,6 +1,6 @@
 /**
- * Converts the schemas of Effect to those of StoredJson.ts. `raftcache/promise` must not import this
- * module, or its bundle would contain `Schema`.
+ * Converts the schemas of Effect to those of StoredJson.ts. `raftcache/promise` must not import
+ * this module, or its bundle would contain `Schema`.
  */
 import { Effect, Result, Schema, SchemaIssue } from "effect"
 import * as StoredJson from "./StoredJson.js"

@@ -171,7 +171,7 @@ export const encodeEffect = Effect.fnUntracedEager(
     const normalized = yield* Effect.fromResult(stringify(readData))
     if (normalized === text) return { text, value: read }
     const again = yield* orRefuse(decode(JSON.parse(normalized)), UNSTABLE)
-    // The values are compared as well as the texts, because a schema that encrypts never repeats one.
+    // Values are compared as well as texts, because a schema that encrypts never repeats a text.
     const isStable = isDeepStrictEqual(read, again) ||
       (yield* Effect.fromResult(stringify(yield* orRefuse(encode(again))))) === normalized
     return isStable ? { text: normalized, value: again } : yield* refusal(UNSTABLE)

@@ -1,7 +1,7 @@
 /**
  * The cache of an application. Every process that provides `layer` is a node of the cluster, and
- * one that provides `layerClient` connects to such nodes. Requests may be sent to any node: it finds
- * the leader, also after a change of leader, and by default all reads are linearizable.
+ * one that provides `layerClient` connects to such nodes. Requests may be sent to any node: it
+ * finds the leader, also after a change of leader, and by default all reads are linearizable.
  */
 import { Config, Effect, Layer } from "effect"
 import { RaftCache } from "../cache/CacheService.js"

@@ -70,8 +70,9 @@ export const makeChecked = <State, Command, Answer>(
   definition: Rules<State, Command, Answer>
 ): CheckedMachine<State, Command, Answer> => {
   const replica = new Replica(definition)
+  // A part that the schema refuses is reported by the check of the snapshot.
   const encodePart = (part: unknown): string =>
-    JSON.stringify(Result.getOrThrowWith(definition.part.encode(part), (why) => new Error(why)))
+    JSON.stringify(Result.merge(definition.part.encode(part)))
   const textOfState = (state: State): string =>
     Array.from(definition.snapshot(state), (part) => encodePart(part)).join("\n")
   /**
@@ -160,7 +161,6 @@ export const make = <State, Command, Answer>(
 ): Application => {
   const { name, version = 1 } = definition
   const codec = new Replica(definition)
-
   const members = Array.from({ length: ANNOUNCING }, (_, node) => nodeId(node))
   const announcement = (draw: Draw): Uint8Array =>
     LogCommand.encode({

@@ -21,14 +21,14 @@ const SETTINGS = {
   }
 }
 
-/** Puts a package into the folder of an application, under the name that it is published with. */
+/** Puts a package into the folder of an application. */
 const install = (folder: string, name: string): void => {
-  const to = join(folder, "node_modules", name.replace("effect-4", "effect"))
+  const to = join(folder, "node_modules", name)
   mkdirSync(dirname(to), { recursive: true })
   symlinkSync(join(ROOT, "node_modules", name), to)
 }
 
-/** Installs this package and `packages`, by the names that this project gives them. */
+/** Installs this package and `packages`. */
 export const installIn = (folder: string, packages: ReadonlyArray<string>): void => {
   for (const each of packages) install(folder, each)
   // Copy this package instead of linking it, so that it finds the Effect of the application.

@@ -26,6 +26,7 @@ const EFFECT = [
   "Effect",
   "Layer",
   "Option",
+  "Result",
   "Schedule",
   "Schema",
   "Stream"
@@ -34,54 +35,29 @@ const EFFECT = [
 const APPLICATIONS = {
   effect: {
     modules: {
-      effect: [...EFFECT, "Either", "TestClock"],
-      raftcache: ["Keys", "Lease", "Messages", "RaftCache", "RedisServer", "StateMachine"],
-      "raftcache/platform": ["layerKeyValueStore"],
-      "raftcache/experimental": [
-        "layerBackingPersistence",
-        "layerPersistedQueueStore",
-        "layerPersistence",
-        "layerRateLimiterStore"
+      effect: EFFECT,
+      "effect/persistence": ["PersistedQueue", "RateLimiter"],
+      "effect/testing": ["TestClock"],
+      raftcache: [
+        "Keys",
+        "Lease",
+        "Messages",
+        "RaftCache",
+        "RedisServer",
+        "StateMachine",
+        "layerKeyValueStore",
+        "layerRedis"
       ],
       "raftcache/cluster": ["layerMessageStorage", "layerRunnerStorage"],
       "raftcache/testing": ["ClusterTest"],
       "raftcache/raft": exportsOf("raft/index"),
       "raftcache/sim": exportsOf("sim/index"),
       "node:fs": ["readFileSync", "writeFileSync"],
-      "@effect/experimental": ["PersistedQueue", "RateLimiter"],
+      "node:fs/promises": ["readFile"],
       "@effect/platform-node": ["NodeRuntime"],
       "@effect/vitest": ["assert", "it"]
     },
-    packages: [
-      "@effect/cluster",
-      "@effect/experimental",
-      "@effect/platform",
-      "@effect/platform-node",
-      "@effect/rpc",
-      "@effect/vitest",
-      "@types/node",
-      "effect",
-      "vitest"
-    ]
-  },
-  effect4: {
-    modules: {
-      effect: [...EFFECT, "Result"],
-      "effect/testing": ["TestClock"],
-      "raftcache/effect4": [
-        "Keys",
-        "Lease",
-        "Messages",
-        "RaftCache",
-        "StateMachine",
-        "layerKeyValueStore",
-        "layerRedis"
-      ],
-      "raftcache/effect4/testing": ["ClusterTest"],
-      "node:fs/promises": ["readFile"],
-      vitest: ["assert", "it"]
-    },
-    packages: ["@types/node", "effect-4", "vitest"]
+    packages: ["@effect/platform-node", "@effect/vitest", "@types/node", "effect", "vitest"]
   },
   promise: {
     modules: {
@@ -130,7 +106,7 @@ const importsOf = (code: string, modules: Modules): ReadonlyArray<string> =>
 const applicationOf = ({ at }: Example): ApplicationName => {
   const [folder] = at.split("/")
   if (/^(testing\/promise|adapters\/(?!effect))/.test(at)) return "promise"
-  return folder === "promise" || folder === "effect4" ? folder : "effect"
+  return folder === "promise" ? folder : "effect"
 }
 
 /** A module with the example. What yields effects is the body of a generator. */

@@ -54,23 +54,15 @@ describe("with promises", () => {
   })
 })
 
-describe.each([
-  ["effect", "raftcache", "Either"],
-  ["effect-4", "raftcache/effect4", "Result"]
-])("with %s", (effect, entryPoint, either) => {
-  const run = application(effect)
-  // As the guide to transactions says.
-  const adapted = (code: string) =>
-    either === "Either"
-      ? code
-      : code.replace("Either.left", "Result.fail").replace("Either.right", "Result.succeed")
+describe("with Effect", () => {
+  const run = application("effect")
 
   it.each(guides.filter((page) => !page.endsWith("/raft-core.md")))("%s succeeds", async (page) => {
     const output = await run(`
-      import { Effect, ${either}, Option, Schedule, Schema, Stream } from "effect"
-      import { Keys, Lease, Messages, RaftCache, StateMachine } from "${entryPoint}"
+      import { Effect, Option, Result, Schedule, Schema, Stream } from "effect"
+      import { Keys, Lease, Messages, RaftCache, StateMachine } from "raftcache"
       await Effect.gen(function*() {
-        ${adapted(partsOf(page, WITH_EFFECT)[1]!)}
+        ${partsOf(page, WITH_EFFECT)[1]!}
         console.log("done")
       }).pipe(Effect.scoped, Effect.provide(RaftCache.layerMemory), Effect.runPromise)`)
     assert.include(output, "done\n")

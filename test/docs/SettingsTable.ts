@@ -81,7 +81,7 @@ export const settings: Effect.Effect<string> = Effect.gen(function*() {
   for (let at = 0; at < reply.length; at += 2) values.set(reply[at]!, reply[at + 1]!)
   const known = [...Object.keys(meanings), ...fixed, ...ignored]
   const missing = [...values.keys()].filter((name) => !known.includes(name))
-  if (missing.length > 0) return yield* Effect.dieMessage(`describe ${missing.join(", ")} here`)
+  if (missing.length > 0) return yield* Effect.die(new Error(`describe ${missing.join(", ")} here`))
   const rows = yield* Effect.forEach(
     Object.entries(meanings),
     ([name, { flag, text }]) =>

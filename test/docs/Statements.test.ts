@@ -57,7 +57,7 @@ it("the index lists every page", () => {
   assert.includeMembers(listed, pages)
 })
 
-it.scoped("a command that is quoted as unsupported gets the quoted error", () =>
+it.effect("a command that is quoted as unsupported gets the quoted error", () =>
   Effect.gen(function*() {
     const { ask } = yield* serve()
     const text = guides.map(unwrapped).join(" ")
@@ -69,7 +69,7 @@ it.scoped("a command that is quoted as unsupported gets the quoted error", () =>
     }
   }))
 
-it.scoped("the commands that a script is said not to have are refused there", () =>
+it.effect("the commands that a script is said not to have are refused there", () =>
   Effect.gen(function*() {
     const { ask } = yield* serve()
     const [, names] = /Others, such as (.*?), are refused/.exec(

@@ -83,8 +83,8 @@ const isTo = (address: Omit<Message["address"], "shardId">) => ({ envelope }: Re
   envelope.address.entityId === address.entityId &&
   envelope.address.entityType === address.entityType
 
-const hasEndedBefore = (request: Request, millis: number): boolean =>
-  StoredRequest.isFinished(request) &&
+const hasEndedBefore = (entityType: string, millis: number) => (request: Request): boolean =>
+  request.envelope.address.entityType === entityType && StoredRequest.isFinished(request) &&
   Snowflake.timestamp(Snowflake.Snowflake(request.replies.at(-1)!.id)) < millis
 
 /** The storage for encoded messages. `layerMessageStorage` adds their encoding and decoding. */
@@ -119,14 +119,12 @@ export const makeEncoded = (
           )).pipe(Effect.as(MessageStorage.SaveResultEncoded.Success())),
       saveReply: (reply) =>
         run(update(reply.requestId, (request) => StoredRequest.withReply(request, reply))),
-      clearReplies: (id, options) =>
+      clearReplies: (id, { expectedReplyId } = {}) =>
         run(
           update(
             String(id),
             (request) =>
-              Result.succeed(
-                StoredRequest.withoutReplies(request, options?.expectedReplyId?.toString())
-              )
+              Result.succeed(StoredRequest.withoutReplies(request, expectedReplyId?.toString()))
           )
         ),
       requestsForAddress: ({ address, tag }) =>
@@ -153,15 +151,7 @@ export const makeEncoded = (
       resetShards: () => inbox.reset,
       clearAddress: (address) => Effect.asVoid(run(remove(table, isTo(address)))),
       deleteProcessed: ({ completedBefore, entityType, limit }) =>
-        run(
-          remove(
-            table,
-            (request) =>
-              request.envelope.address.entityType === entityType &&
-              hasEndedBefore(request, completedBefore),
-            limit
-          )
-        ),
+        run(remove(table, hasEndedBefore(entityType, completedBefore), limit)),
       // There is no database whose writes could be committed together with a reply.
       withTransaction: (effect) => effect
     }

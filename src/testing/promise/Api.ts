@@ -132,7 +132,7 @@ export interface Internals {
     readonly entrance: () => () => void
     /** Runs a program in this very process. Resolves when it or the process has ended. */
     readonly within: (process: Process, program: Program<unknown>) => Promise<unknown>
-    /** The `Layer` of the cache or state machine of the calling process's node. It does not wait. */
+    /** The `Layer` of the cache or state machine on the caller's node. It does not wait. */
     readonly nodeLayer: () => unknown
     /**
      * Until the next call for this node, each of its syncs takes `syncMillis` longer, and each

@@ -1,6 +1,5 @@
 /** What the examples of `raftcache` use of an application. */
-import type { Effect, Layer } from "effect"
-import { Data, Schema } from "effect"
+import { Data, type Effect, type Layer, Schema } from "effect"
 import type { RaftCache } from "raftcache"
 import { StateMachine } from "raftcache"
 import type { Action, Event, Message, State } from "raftcache/raft"
@@ -39,6 +38,10 @@ export declare const operations: ReadonlyArray<LinearizabilitySearch.Operation<"
 export declare const specification: LinearizabilitySearch.Specification<"increment", number>
 export declare const counter: Application.Application
 
+export declare const WorkerLive: Layer.Layer<never, never, RaftCache.RaftCache>
+
+export class SoldOut extends Data.TaggedError("SoldOut") {}
+
 export class Insufficient extends Data.TaggedError("Insufficient")<{ readonly balance: number }> {}
 
 export const Bank = StateMachine.make({
@@ -46,7 +49,7 @@ export const Bank = StateMachine.make({
   command: Schema.Struct({ from: Schema.String, to: Schema.String, amount: Schema.Int }),
   initial: { ann: 100, bob: 200 } as Readonly<Record<string, number>>,
   apply: (accounts) => [accounts, "refused"],
-  part: Schema.Record({ key: Schema.String, value: Schema.Int }),
+  part: Schema.Record(Schema.String, Schema.Int),
   snapshot: (accounts) => [accounts],
   restore: ([accounts = {}]) => accounts
 })
