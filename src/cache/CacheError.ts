@@ -78,7 +78,7 @@ export class LeaseLost extends Data.TaggedError("LeaseLost")<{
  * messages were about.
  *
  * ```ts
- * const print = Stream.unwrapScoped(Messages.channel("notices").subscribe).pipe(
+ * const print = Stream.unwrap(Messages.channel("notices").subscribe).pipe(
  *   Stream.runForEach(Effect.log),
  *   Effect.retry({ while: ({ _tag }) => _tag === "MessagesLost" })
  * )

@@ -1,6 +1,6 @@
 /**
- * A queue that the node or a socket fills, and that fibers read. Effect's `Queue` would wake them by
- * a `setImmediate` of the node's turn, which belongs to no simulated process.
+ * A queue that the node or a socket fills, and that fibers read. Effect's `Queue` would wake them
+ * by a `setImmediate` of the node's turn, which belongs to no simulated process.
  */
 import { Array, type Cause, Effect } from "effect"
 import * as Wakeups from "../access/Wakeups.js"
