@@ -113,7 +113,7 @@ export class MeteredCluster {
       Layer.provide(Layer.provide(WriteAheadLog.layer(folder), this.#disk(number))),
       Layer.provide(LocalStore.layer())
     )
-    const program = Layer.buildWithScope(layer, Effect.runSync(Scope.make())).pipe(
+    const program = Layer.buildWithScope(layer, Scope.makeUnsafe()).pipe(
       Effect.map((services) => this.#nodes[number] = Context.get(services, Node)),
       Effect.provideService(Clock.Clock, this.#clock(number)),
       Effect.provideService(Random.Random, SeededRandom.make(`${number}`)),

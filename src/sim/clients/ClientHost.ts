@@ -67,7 +67,7 @@ export class ClientHost {
     this.#mustRestart = this.#status === "Stopping"
     if (this.#process !== undefined) return
     const scheduler = new SimScheduler(this.id, this.#world.tasks)
-    this.#process = { scheduler, scope: Effect.runSync(Scope.make()) }
+    this.#process = { scheduler, scope: Scope.makeUnsafe() }
     this.#status = "Running"
     this.#hooks.started()
   }

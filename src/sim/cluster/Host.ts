@@ -189,7 +189,7 @@ export class Host {
     const nodeProcess: NodeProcess = {
       start: this.#isUpgraded ? { ...start, featureLevel: FeatureLevel.NEWEST } : start,
       scheduler: new SimScheduler(this.id, tasks),
-      scope: Effect.runSync(Scope.make()),
+      scope: Scope.makeUnsafe(),
       replica: { machine: this.#application.machine(memory), appliedIndex: 0, isChanging: false },
       node: undefined,
       isStopping: false,

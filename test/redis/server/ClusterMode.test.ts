@@ -23,7 +23,7 @@ const conversations = [
 describe.skipIf(!RedisPair.isInstalled)(
   "a server without cluster mode, compared with Redis",
   () => {
-    const scope = Effect.runSync(Scope.make())
+    const scope = Scope.makeUnsafe()
     let pair: RedisPair.RedisPair
 
     beforeAll(async () => {

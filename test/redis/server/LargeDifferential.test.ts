@@ -52,7 +52,7 @@ const requests: ReadonlyArray<Words> = [
 const ORDERED = ["MGET", "HMGET", "LCS"]
 
 describe.skipIf(!RedisPair.isInstalled)("a large request, compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   const ask = async (where: Net.NetConnectOpts, ...words: ReadonlyArray<Words>) => {

@@ -20,7 +20,7 @@ const CALLS_AT_ONCE = 100
 const LIMIT_MILLIS = 60_000 + 20 * CALLS
 
 describe.skipIf(!RedisPair.isInstalled)("the libraries of Lua, compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

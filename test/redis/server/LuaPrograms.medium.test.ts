@@ -19,7 +19,7 @@ const SEED = Number(process.env["RAFTCACHE_REDIS_SEED"] ?? 1)
 const LIMIT_MILLIS = 60_000 + 100 * PROGRAMS
 
 describe.skipIf(!RedisPair.isInstalled)("programs of Lua, compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

@@ -73,7 +73,7 @@ describe.skipIf(!RedisPair.isInstalled)("two Redis servers", () => {
 describe.skipIf(!RedisPair.isInstalled)(
   "a conversation with this server, compared with Redis",
   () => {
-    const scope = Effect.runSync(Scope.make())
+    const scope = Scope.makeUnsafe()
     let pair: RedisPair.RedisPair
     let ours: ReadonlySet<string>
     let theirs: ReadonlySet<string>

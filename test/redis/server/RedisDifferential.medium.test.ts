@@ -346,7 +346,7 @@ const conversation = (words: ReadonlyArray<Words>, protocol: string): string =>
   [["FLUSHALL"], ["HELLO", protocol], ...words, ["QUIT"]].map((one) => request(...one)).join("")
 
 describe.skipIf(!RedisPair.isInstalled)("this server, compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

@@ -18,7 +18,7 @@ const times = <A>(length: number, make: (at: number) => A): Array<A> =>
   Array.from({ length }, (_, at) => make(at))
 
 describe.skipIf(!RedisPair.isInstalled)("compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

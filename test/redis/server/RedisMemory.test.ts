@@ -35,7 +35,7 @@ const after = (first: string, lines: ReadonlyArray<string>): Conversations.Conve
 const BY_THE_CLOCK = { retry: 5 }
 
 describe.skipIf(!RedisPair.isInstalled)("a full cache, compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

@@ -89,7 +89,7 @@ const argumentOf = (reply: Reply): string => {
 }
 
 describe.skipIf(!RedisPair.isInstalled)("the list of commands, compared with that of Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

@@ -36,7 +36,7 @@ const asked = [
 ]
 
 describe.skipIf(!RedisPair.isInstalled)("INFO stats, compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

@@ -106,7 +106,7 @@ const turns = fc.array(
 )
 
 describe.skipIf(!RedisPair.isInstalled)("subscribers, compared with those of Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

@@ -281,7 +281,7 @@ const settle = async (client: RawClient): Promise<void> => {
 }
 
 describe.skipIf(!RedisPair.isInstalled)("client tracking, compared with Redis", () => {
-  const scope = Effect.runSync(Scope.make())
+  const scope = Scope.makeUnsafe()
   let pair: RedisPair.RedisPair
 
   beforeAll(async () => {

@@ -165,7 +165,8 @@ describe("a fault", () => {
     const isolate = { _tag: "Isolate", node: "outsider", direction: "out" } as const
     const report = duringChange({ remove: 1, isLeaderFirst: true }, isolate)
     assert.deepStrictEqual(affected(report), [nodeId(LEADER)])
-    assert.deepStrictEqual(committed(report, LEADER), ["n2 n3, jointly with n1 n2 n3"])
+    const others = [FOLLOWER, OTHER].map(nodeId).sort().join(" ")
+    assert.deepStrictEqual(committed(report, LEADER), [`${others}, jointly with n1 n2 n3`])
   })
 
   it("of these roles does nothing without a membership change", () => {

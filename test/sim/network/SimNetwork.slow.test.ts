@@ -127,7 +127,7 @@ class Bench {
   }
 
   join(node: number, incarnation = `00000000000000f${node}`): Member {
-    const scope = Effect.runSync(Scope.make())
+    const scope = Scope.makeUnsafe()
     const memory = storage(incarnation, this.#knownPeers[node]!)
     const layer = Layer.provide(this.network.layer(node), memory)
     const context = Effect.runSync(Layer.buildWithScope(layer, scope))
@@ -222,7 +222,7 @@ describe("the simulated network", () => {
       refused: () => {},
       unreachable: () => {}
     }
-    Effect.runSync(Scope.provide(run(receiver, self), Effect.runSync(Scope.make())))
+    Effect.runSync(Scope.provide(run(receiver, self), Scope.makeUnsafe()))
     bench.sendAll(7)
     payloads[0]![0] = 9
     assert.deepStrictEqual(payloads.map(([byte]) => byte), [9, 7])
