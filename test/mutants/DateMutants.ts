@@ -42,8 +42,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Retries end when the date is set forward",
     source: "analysis",
     file: "service/MonotonicTime.ts",
-    find: "Effect.map(monotonicNow, (nowMillis)",
-    replace: "Effect.map(Effect.succeed(dateMillis), (nowMillis)",
+    find: "monotonicNow,\n        (nowMillis)",
+    replace: "Clock.currentTimeMillis,\n        (nowMillis)",
     test: { file, name: "while the date is set forward a limited series of retries keeps its time" }
   },
   {
@@ -54,7 +54,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "if (!hasTime) return null",
     replace: "if (!hasTime || -Date.now() + Date.now() > 60_000) return null",
     test: {
-      file: "effect4/Persistence.medium.test.ts",
+      file: "effect/Persistence.medium.test.ts",
       name: "a blocking command keeps its timeout while the date jumps by 1 h"
     }
   }

@@ -166,7 +166,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node whose disk has failed neither stops nor reports it",
     source: "analysis",
     file: "node/NodeProgram.ts",
-    find: "Cause.isInterruptedOnly(cause) ? Effect.void : Deferred.failCause(stopped, cause)",
+    find: "Cause.hasInterruptsOnly(cause) ? Effect.void : Deferred.failCause(stopped, cause)",
     replace: "cause === undefined ? Effect.void : Effect.void"
   },
   {
@@ -239,14 +239,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The header of a new segment already contains the changes of its first write",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find: `      const persisting = Effect.zipRight(this.#beginSegment(), this.#append(writes))
+    find: `      const persisting = Effect.andThen(this.#beginSegment(), this.#append(writes))
 `,
     replace: `      const { beginning, hardState, lastIndex } = this.#tail
       this.#tail = { ...this.#tail, ...advance(this.#tail, writes) }
-      const begun = Effect.tap(this.#beginSegment(), () => {
+      const begun = Effect.map(this.#beginSegment(), () => {
         this.#tail = { ...this.#tail, beginning, hardState, lastIndex }
       })
-      const persisting = Effect.zipRight(begun, this.#append(writes))
+      const persisting = Effect.andThen(begun, this.#append(writes))
 `
   },
   {

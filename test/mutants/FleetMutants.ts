@@ -207,7 +207,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E41",
     "An invalidation counts as delivered when its repetition fails",
     "access/loading/Unsent.ts",
-    `result.left._tag !== "Invalid"`,
+    `result.failure._tag !== "Invalid"`,
     "false"
   ),
   own(

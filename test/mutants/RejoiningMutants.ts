@@ -75,7 +75,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "The next segment is begun before the last one is synced",
     source: "analysis",
     file: "node/log/LogWriter.ts",
-    find: `    const synced = Effect.zipRight(Fiber.interrupt(this.#syncing), this.#syncNow())`,
+    find: `    const synced = Effect.andThen(Fiber.interrupt(this.#syncing), this.#syncNow())`,
     replace: `    const synced = Fiber.interrupt(this.#syncing)`
   },
   {

@@ -29,8 +29,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node forgets at its restart which later processes it has met",
     source: "analysis",
     file: "node/log/KnownPeers.ts",
-    find: `    return Effect.catchAll(this.#save(next), ({ message }) => {`,
-    replace: `    return Effect.catchAll(Effect.fail({ message: "" }), ({ message }) => {`,
+    find: `    return Effect.catch(this.#save(next), ({ message }) => {`,
+    replace: `    return Effect.catch(Effect.fail({ message: "" }), ({ message }) => {`,
     test: {
       file: "node/log/KnownPeers.test.ts",
       name: "is refused if it runs on an old copy with as many starts"

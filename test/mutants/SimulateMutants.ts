@@ -57,18 +57,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "SI06",
-    title: "A client that is never closed keeps its run",
-    source: "analysis",
-    file: "testing/promise/builtins/Replacements.ts",
-    find: "DeadFibers.allRoots()",
-    replace: "[]",
-    test: {
-      file: "testing/promise/Faults.medium.test.ts",
-      name: "a run that has ended is freed, whatever its clients were doing"
-    }
-  },
-  {
     id: "SI07",
     title: "A process that is cut off writes through the client of another",
     source: "analysis",

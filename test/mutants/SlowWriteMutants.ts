@@ -212,26 +212,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "SW18",
-    title: "A repeated miss of Effect 3 waits for its slow claim",
+    title: "A repeated miss of Effect waits for its slow claim",
     source: "raftcache 1b1a4129",
     file: "cache/cached/Cached.ts",
     find: "mayAbort: true",
     replace: "mayAbort: false",
     test: {
       file: "promise/SlowCluster.medium.test.ts",
-      name: "a caller that may have a deadline waits a second in Effect 3"
-    }
-  },
-  {
-    id: "SW19",
-    title: "A repeated miss of Effect 4 waits for its slow claim",
-    source: "raftcache 1b1a4129",
-    file: "promise/Loaders.ts",
-    find: "(own?.signal ?? caller) !==",
-    replace: "own?.signal !==",
-    test: {
-      file: "effect4/SlowCluster.test.ts",
-      name: "a repeated miss of cached waits a second for a slow cluster"
+      name: "a caller that may have a deadline waits a second in Effect"
     }
   },
   {

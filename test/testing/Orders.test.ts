@@ -21,7 +21,7 @@ it("a lost order is found and reported as the documentation says", async () => {
     () => assert.fail("no order was lost"),
     (error: Error) => error.message.replaceAll("testing/Orders", "orders")
   )
-  const [head = ""] = message.split("\n\n  ")
+  const head = message.split("\n\n").slice(0, 2).join("\n\n")
   // The page leaves out the lines for the other shells of Windows.
   assert.include(page, head.replace(/in PowerShell:.*in Git Bash:\s+/s, ""))
 })
