@@ -55,7 +55,7 @@ afterAll(cleanUp)
 it("arithmetic gives the same digits", async () => {
   const within = (limit: number) =>
     fc.noBias(fc.integer({ min: -1e6 * limit, max: 1e6 * limit })).map((it) => String(it / 1e6))
-  const places = await fc.sample(fc.tuple(within(180), within(85)), { numRuns: SAMPLES })
+  const places = await fc.sample(fc.tuple(within(180), within(85)), SAMPLES)
   const commands = places.flatMap(withNumbers)
   const [native, emulated] = await Promise.all(nodes.map(async (node) => {
     const [client, replies] = [await node.connect(), [] as Array<unknown>]
@@ -69,9 +69,7 @@ it("arithmetic gives the same digits", async () => {
 it("random conversations have the same replies, apart from chance and the clock", async () => {
   const pair = { ours: nodes[0]!.address, theirs: nodes[1]!.address }
   for (
-    const conversation of await fc.sample(RandomConversation.conversation(() => true), {
-      numRuns: SAMPLES
-    })
+    const conversation of await fc.sample(RandomConversation.conversation(() => true), SAMPLES)
   ) {
     const { ours, theirs } = await Conversations.withBoth(pair, conversation)
     const at = Differences.find(conversation.turns, ours, theirs)

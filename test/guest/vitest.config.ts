@@ -10,7 +10,6 @@ export default defineConfig({
     bail: 1,
     reporters: "verbose",
     // Each file has a guest of its own, which keeps a core busy.
-    minWorkers: 2,
     maxWorkers: 2,
     testTimeout: LIMIT_MILLIS,
     hookTimeout: LIMIT_MILLIS
