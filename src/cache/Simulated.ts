@@ -118,8 +118,8 @@ export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer
 
 const OTHER_COPY =
   "the simulation is of another copy of raftcache, and cannot run this node. Install only one " +
-  "release. Test a state machine with the entry point for tests that belongs to its own, and not " +
-  "within an entry"
+  "release. Test a state machine with the entry point for tests that belongs to its own, and " +
+  `give an entry the option shared: ["raftcache", "effect"]`
 
 /**
  * Is `real`, unless it is built in a simulated process: then it uses the node of that machine. The
