@@ -44,6 +44,7 @@ const scenarioOf = (options: typeof standard) => {
   const { electionTimeoutMillis, limits, nodes, rate, roundTripMillis } = options
   return Scenarios.scenario({
     ...defaults,
+    seed: options.seed,
     nodes,
     electionTimeoutMillis,
     limits: { ...nodeLimits(MemoryShares.ample), ...limits },

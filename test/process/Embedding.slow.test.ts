@@ -60,8 +60,10 @@ describe.each([
       programs.map(async (program) => Number((await program.said(/made visit (\d)/))[1]))
     )
     assert.sameMembers(visits, [1, 2, 3])
+    // `NodeRuntime.runMain` reports an interruption with 130.
+    const code = hasEffect ? 130 : 0
     for (const program of programs) {
-      assert.deepStrictEqual(await program.signal("SIGTERM"), { code: 0, signal: null })
+      assert.deepStrictEqual(await program.signal("SIGTERM"), { code, signal: null })
     }
   })
 
