@@ -75,7 +75,11 @@ const TYPES = {
 
 const type = TYPES[values.type[0]]
 
-const program = Effect.provideService(NodeProgram.make({ ...Timeouts.defaults, requestTimeoutMillis: 600_000 }), Scheduler.Scheduler, ImmediateScheduler.scheduler)
+const program = Effect.provideService(
+  NodeProgram.make({ ...Timeouts.defaults, requestTimeoutMillis: 600_000 }),
+  Scheduler.Scheduler,
+  ImmediateScheduler.scheduler
+)
 
 const open = async () => {
   Effect.runFork(Garbage.collectEarly(totalmem()))

@@ -117,8 +117,8 @@ const lossy = (seed: number): Scenario => {
   })
 }
 
-/** Some seeds would need too many runs to shrink. */
-const FIRST_SEED = 6
+/** Some seeds, such as those from 6 and from 12, would need too many runs to shrink. */
+const FIRST_SEED = 1
 
 /** The first run that fails, but not with default choices. */
 const failingByChance = async (application: Application): Promise<Report> => {
