@@ -1,8 +1,7 @@
 /**
  * Old logs are replayed at their feature levels, which the simulator does not reach. Each rule of
- * the store that depends on a level has a row here or in old/, and a mutant that removes it
- * (test/mutants/OldEntryMutants.ts). The rows have numbers instead of the constants of Levels.ts,
- * so that they also fail if a constant is changed.
+ * the store that depends on a level has a row here or in old/. The rows have numbers instead of the
+ * constants of Levels.ts, so that they also fail if a constant is changed.
  */
 import { describe, expect, it } from "vitest"
 import * as Command from "../../src/contract/Command.js"

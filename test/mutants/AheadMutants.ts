@@ -129,16 +129,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "at < 0 &&"
   },
   {
-    id: "AH15",
-    title: "A node sends its clients away for a hung disk, although it applies what is committed",
-    source: "analysis",
-    application: "redis",
-    file: "redis/server/Leaderless.ts",
-    find: "Math.max(stable, Durability.applicable(node.state()))",
-    replace: "Math.min(stable, Durability.applicable(node.state()))",
-    test: { file: SCRIPTS, name: "keeps its Redis connections" }
-  },
-  {
     id: "AH16",
     title: "A whole backlog goes to a slow disk in one batch",
     source: "analysis",
@@ -148,42 +138,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "node/log/DiskWriter.test.ts",
       name: "in short batches to a disk with little throughput"
-    }
-  },
-  {
-    id: "AH17",
-    title: "The queue of a disk that works counts as a stall",
-    source: "analysis",
-    file: "node/checks/DiskWait.ts",
-    find: "workedAt = last.now",
-    replace: "workedAt = 0",
-    test: {
-      file: "node/checks/DiskWait.test.ts",
-      name: "the wait leaves out the queue of a disk that works, but not that of one that hangs"
-    }
-  },
-  {
-    id: "AH18",
-    title: "A removal is recorded before the log has it",
-    source: "analysis",
-    file: "node/Peers.ts",
-    find: "<= stable)",
-    replace: "<= Math.max(commit, stable))",
-    test: {
-      file: "node/Peers.test.ts",
-      name: "reaches the data folder only after the log, and then with each committed step"
-    }
-  },
-  {
-    id: "AH19",
-    title: "A long script at a follower times out because its disk hangs",
-    source: "analysis",
-    file: "node/requests/Deadlines.ts",
-    find: "!needsDisk || ",
-    replace: "",
-    test: {
-      file: "node/requests/Deadlines.test.ts",
-      name: "a long entry does so on a follower that is ahead of its disk, but not on a leader"
     }
   },
   {

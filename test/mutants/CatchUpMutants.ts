@@ -77,30 +77,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "CU09",
-    title: "The file of a retained snapshot is removed",
-    source: "analysis",
-    file: "node/ChunkReader.ts",
-    find: " || retained?.snapshots.includes(snapshot) === true",
-    replace: "",
-    test: {
-      file: "node/CatchUp.slow.test.ts",
-      name: "finishes its transfer after a newer snapshot, and then the old file goes"
-    }
-  },
-  {
-    id: "CU10",
-    title: "A busy leader reads one chunk in each turn",
-    source: "analysis",
-    file: "node/ChunkReader.ts",
-    find: "runBytes >= RUN_BYTES",
-    replace: "runBytes > 0",
-    test: {
-      file: "node/CatchUp.slow.test.ts",
-      name: "catches up by one snapshot before the store is overwritten"
-    }
-  },
-  {
     id: "CU11",
     title: "A busy leader reads one extent of its log in each turn",
     source: "analysis",

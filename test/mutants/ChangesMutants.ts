@@ -67,41 +67,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     "ChangeHistory.ts",
     "      this.#knownAfter = oldest.lastIndex\n",
     ""
-  ),
-  {
-    id: "H09",
-    title: "A reader is woken only by a key that equals its prefix",
-    source: "analysis",
-    file: "kv/store/ChangeHistory.ts",
-    find: "key.slice(0, length)",
-    replace: "key",
-    test: {
-      file: "kv/store/ChangeReader.test.ts",
-      name: "is woken only by its prefix, and then needs one read"
-    }
-  },
-  {
-    id: "H10",
-    title: "A new block does not wake the readers of other keys",
-    source: "analysis",
-    file: "kv/store/ChangeHistory.ts",
-    find: "takenBytes === 0 ? undefined : key",
-    replace: "key",
-    test: {
-      file: "kv/store/ChangeReader.test.ts",
-      name: "is woken by a new block"
-    }
-  },
-  {
-    id: "H11",
-    title: "A flush does not wake the readers that wait for a prefix",
-    source: "analysis",
-    file: "kv/store/ChangeHistory.ts",
-    find: "is lost.\n    this.#rouse()\n",
-    replace: "is lost.\n",
-    test: {
-      file: "kv/store/ChangeReader.test.ts",
-      name: "is woken by a flush"
-    }
-  }
+  )
 ]

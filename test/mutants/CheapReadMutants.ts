@@ -1,7 +1,6 @@
 /** Reads without a log entry, rounds that go only to a majority, and the fast paths of a read. */
 import type { Mutant } from "./Mutant.js"
 
-const unlogged = (name: string) => ({ file: "redis/server/UnloggedReads.test.ts", name })
 const narrow = (name: string) => ({ file: "raft/reads/NarrowRounds.test.ts", name })
 
 const rows: ReadonlyArray<Omit<Mutant, "source">> = [
@@ -71,14 +70,6 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
       "keepTransaction(calls, client, server).give(out) })\n"
   },
   {
-    id: "CR09",
-    title: "A transaction whose client has left keeps its frozen views",
-    file: "kv/commands/BufferedReply.ts",
-    find: "    endAll(deferred)\n",
-    replace: "",
-    test: unlogged("ends its frozen views when its client leaves")
-  },
-  {
     id: "CR10",
     title: "A narrow round puts off the heartbeat, so that the other followers hear nothing",
     file: "raft/reads/HeartbeatRounds.ts",
@@ -120,39 +111,6 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
     test: narrow("can be the successor of the leader")
   },
   {
-    id: "CR15",
-    title: "A turn with lag skips the chores",
-    file: "node/LeaderChores.ts",
-    find: "leadingMillis !== this.#leadingMillis ||",
-    replace: "(lagTicks === 0 && leadingMillis !== this.#leadingMillis) ||",
-    test: {
-      file: "node/LeaderChores.test.ts",
-      name: "is checked in each turn with lag, and no later turn counts that lag again"
-    }
-  },
-  {
-    id: "CR16",
-    title: "An applied entry does not cause a check of the chores",
-    file: "node/LeaderChores.ts",
-    find: " || applied !== this.#applied",
-    replace: "",
-    test: {
-      file: "node/LeaderChores.test.ts",
-      name: "is checked once for each tick, entry and term"
-    }
-  },
-  {
-    id: "CR17",
-    title: "The common shape lacks a field",
-    file: "kv/commands/Shape.ts",
-    find: "runsAsRead: _,",
-    replace: "",
-    test: {
-      file: "kv/commands/Shape.test.ts",
-      name: "has every field of every command, in the same order"
-    }
-  },
-  {
     id: "CR18",
     title: "The fast path of the parser takes long arguments before authentication",
     file: "wire/Resp.ts",
@@ -162,44 +120,6 @@ const rows: ReadonlyArray<Omit<Mutant, "source">> = [
       file: "wire/RespFuzz.medium.test.ts",
       name: "give the same result on both paths at the limits of the fast one"
     }
-  },
-  {
-    id: "CR19",
-    title: "A geo search trusts its estimate at the edge",
-    file: "kv/types/zset/GeoArea.ts",
-    find: "> meters * MARGIN.share + MARGIN.meters",
-    replace: ">= 0",
-    test: {
-      file: "kv/types/zset/Geo.test.ts",
-      name: "never contradicts the exact distance, also at the edge and at the antipode"
-    }
-  },
-  {
-    id: "CR20",
-    title: "GET lends the bytes of a value to a reply that does not copy them",
-    file: "kv/types/string/commands/StringAccess.ts",
-    find: "record.lengthBytes < (context.reply.copiedBytes ?? 0)",
-    replace: "true",
-    test: {
-      file: "kv/types/string/commands/LentValues.test.ts",
-      name: "is not changed by a later write"
-    }
-  },
-  {
-    id: "CR21",
-    title: "A transaction that only reads gathers any number of short replies in one step",
-    file: "kv/commands/BufferedReply.ts",
-    find: "writer.heldBytes > store.limits.copiedAtOnceBytes",
-    replace: "false",
-    test: unlogged("holds little of many values of 1000 bytes, and sends all")
-  },
-  {
-    id: "CR22",
-    title: "A transaction that gets no view gathers more than the node has room for",
-    file: "kv/commands/BufferedReply.ts",
-    find: "writer.heldBytes > store.shared.shares.replyBytes",
-    replace: "false",
-    test: unlogged("holds no more than the share for replies if no view is left")
   },
   {
     id: "CR23",

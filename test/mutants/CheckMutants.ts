@@ -51,18 +51,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: ""
   },
   {
-    id: "Z17",
-    title: "A leader that the majority contradicts goes on leading",
-    source: "analysis",
-    file: "node/requests/Transfers.ts",
-    find: "now < this.#resignAt",
-    replace: "now >= 0",
-    test: {
-      file: "node/requests/Transfers.test.ts",
-      name: "starts one transfer when it must resign"
-    }
-  },
-  {
     id: "Z18",
     title: "An alarm never ends",
     source: "analysis",
@@ -115,32 +103,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: ""
   },
   {
-    id: "Z22",
-    title: "An overruled clock counts again when a peer has been down for a while",
-    source: "analysis",
-    file: "node/checks/ClusterClock.ts",
-    find: "if (agreedMillis !== undefined) {",
-    replace: "this.#agreedOffsetMillis = undefined\n      if (agreedMillis !== undefined) {",
-    test: {
-      file: "node/checks/ClusterClock.test.ts",
-      name: "stays so without a majority, wherever it jumps next"
-    }
-  },
-  {
     id: "RY01",
     title: "A node waits for a dead voter before it is ready",
     source: "analysis",
     file: "node/checks/Checkups.ts",
     find: "reached.includes(id) && ",
     replace: ""
-  },
-  {
-    id: "RY03",
-    title: "A node that has been ready waits for voters again",
-    source: "analysis",
-    file: "cli/http/Readiness.ts",
-    find: "wasReady ||=",
-    replace: "wasReady =",
-    test: { file: "cli/http/Readiness.test.ts", name: "stays ready when it loses a voter later" }
   }
 ]

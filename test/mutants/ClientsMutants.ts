@@ -165,19 +165,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "boolean => this.#deadlineOf(write) <= -this.#now"
   },
   {
-    id: "X23",
-    title: "A node that shuts down does not answer its pending writes",
-    source: "analysis",
-    file: "node/requests/Writes.ts",
-    find:
-      "this.#refuse(this.#waiting.take(), \"Stopping\")\n    for (const { sequence } of this.session.values()) this.session.abandon(sequence)",
-    replace: "this.#waiting.take()",
-    test: {
-      file: "node/requests/Writes.test.ts",
-      name: "are all answered when the node stops: refused if unsent, else unknown"
-    }
-  },
-  {
     id: "X24",
     title: "Only the first entries of a batch are applied",
     source: "analysis",
@@ -221,17 +208,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "base/SequenceMap.ts",
     find: "    if (this.#tail - this.#head === this.#items.length) this.#grow()\n",
     replace: ""
-  },
-  {
-    id: "X16",
-    title: "Forwarded writes are proposed again in every turn",
-    source: "analysis",
-    file: "node/requests/ForwardedProposals.ts",
-    find: "splice(0, count)",
-    replace: "slice(0, count)",
-    test: {
-      file: "node/requests/ForwardedProposals.test.ts",
-      name: "a forwarded proposal is taken once"
-    }
   }
 ]

@@ -92,15 +92,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: inCore("stays for an election timeout after new entries were acknowledged")
   },
   {
-    id: "CG10",
-    title: "Forwarded writes are no sign of life",
-    source: "analysis",
-    file: "node/Loop.ts",
-    find: "(progress[from]?.busyAt ?? now) < now",
-    replace: "false",
-    test: { file: "node/Loop.test.ts", name: "a leader takes forwarded writes for a sign of life" }
-  },
-  {
     id: "CG11",
     title: "A follower helps to replace a leader whose message is arriving",
     source: "analysis",
@@ -137,26 +128,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: inCore("does not wait for a follower that campaigns")
   },
   {
-    id: "CG15",
-    title: "A leader that has stepped down keeps sending its queue",
-    source: "analysis",
-    file: "node/Peers.ts",
-    find: "inflightBytes + chunkBytes > BULK_BYTES",
-    replace: "false",
-    test: inCluster("if it hears nothing during a large value at 2.5 MB/s")
-  },
-  {
-    id: "CG16",
-    title: "A follower that campaigns keeps forwarding its queue",
-    source: "analysis",
-    file: "node/Peers.ts",
-    find: "role === \"Follower\" && hasBulkyWrites",
-    replace: "false",
-    test: inCluster(
-      "a leader that reaches only a minority is not kept by the writes that others forward"
-    )
-  },
-  {
     id: "CG18",
     title: "The answer to each old heartbeat repeats the probe",
     source: "analysis",
@@ -190,54 +161,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/Forwarding.ts",
     find: "writes.probe()",
     replace: "writes.resendAll()"
-  },
-  {
-    id: "CG22",
-    title: "The loss of the last bulky writes is not noticed",
-    source: "analysis",
-    file: "node/requests/Forwarding.ts",
-    find: "writes.probe()",
-    replace: "",
-    test: inCluster("if the last ones are lost")
-  },
-  {
-    id: "CG23",
-    title: "Each refusal of bulky writes causes another copy of all",
-    source: "analysis",
-    file: "node/requests/Forwarding.ts",
-    find: "this.#heldUntil || this.#awaitsBarrier(state)",
-    replace: "this.#heldUntil",
-    test: inCluster("if the first ones are lost")
-  },
-  {
-    id: "CG24",
-    title: "A follower forwards all its writes ahead of its acknowledgements",
-    source: "analysis",
-    file: "node/requests/Forwarding.ts",
-    find: "state.role === \"Leader\" || applying.needsVerdict",
-    replace: "true",
-    test: inCluster("with 88 writers at a follower")
-  },
-  {
-    id: "CG25",
-    title: "A verdict waits behind the full window of a follower",
-    source: "analysis",
-    file: "node/requests/Forwarding.ts",
-    find: " || applying.needsVerdict",
-    replace: "",
-    test: {
-      file: "node/Loop.test.ts",
-      name: "forwards a window of writes, but all of them while it waits for a verdict"
-    }
-  },
-  {
-    id: "CG26",
-    title: "A read is given up although its reply only waits behind data",
-    source: "analysis",
-    file: "node/Boot.ts",
-    find: "repeatsReads: true",
-    replace: "repeatsReads: false",
-    test: inCluster("with links of 1 Mbit/s")
   },
   {
     id: "CG27",

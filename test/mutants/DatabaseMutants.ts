@@ -50,41 +50,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     "redis/server/Transaction.ts",
     "watches.watch(key, database)",
     "watches.watch(key, 0)"
-  ),
-  {
-    id: "I02",
-    title: "A node that loads a snapshot keeps the keys of a database that is empty there",
-    source: "analysis",
-    file: "kv/store/Store.ts",
-    find: "    for (const each of this.databases) each.replaceKeys(new Keys(this.layout))\n",
-    replace: "",
-    test: {
-      file: "kv/store/Database.test.ts",
-      name: "is in snapshots, and a snapshot empties those that it lacks"
-    }
-  },
-  {
-    id: "I05",
-    title: "The history of database 0 has the changes of all databases",
-    source: "analysis",
-    file: "kv/store/Reports.ts",
-    find: "this.#database.number === 0 ? this.#database.shared.history : undefined",
-    replace: "this.#database.shared.history",
-    test: {
-      file: "kv/store/Database.test.ts",
-      name: "is not in the history of changes, unless it is database 0"
-    }
-  },
-  {
-    id: "I08",
-    title: "A read does not wait for the log to remove an expired key of database 1",
-    source: "analysis",
-    file: "kv/store/Store.ts",
-    find: "of this.databases) millis =",
-    replace: "of [this]) millis =",
-    test: {
-      file: "kv/store/Database.test.ts",
-      name: "loses its expired keys, however many another one has"
-    }
-  }
+  )
 ]

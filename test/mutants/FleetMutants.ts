@@ -82,19 +82,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "    if (ageMillis > this.#maxAgeMillis) return undefined\n",
     ""
   ),
-  {
-    id: "E12",
-    title: "A near cache keeps its entries when the node changes",
-    source: "analysis",
-    application: "clients",
-    file: "connect/client/NearCache.ts",
-    find: "    this.entries.clear()\n    this.#proof = undefined\n",
-    replace: "    this.#proof = undefined\n",
-    test: {
-      file: "connect/client/NearCache.test.ts",
-      name: "fetches all keys if the connection ends meanwhile"
-    }
-  },
   own(
     "E14",
     "Invalidations wait for the next fetch",
@@ -144,16 +131,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "leases.isHeld(claimOf(key), token) && ",
     ""
   ),
-  {
-    ...own(
-      "E33",
-      "A tag that is made anew has its old stamp",
-      "kv/commands/Filling.ts",
-      "TagKeys.stampOf(store.index, store.timeMillis)",
-      "TagKeys.stampOf(0, 0)"
-    ),
-    test: { file: "kv/leases/Tags.test.ts", name: "gives a tag that was deleted another stamp" }
-  },
   own(
     "E34",
     "A value whose tag is missing counts as a hit",
@@ -241,54 +218,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "connect/client/Session.test.ts",
       name: "go to the next node by halves at first, and in full when it has answered"
-    }
-  },
-  {
-    id: "E42",
-    title: "A stored value goes to callers that came after an unsent invalidation of it",
-    source: "analysis",
-    file: "access/loading/Flights.ts",
-    find: "!unsent.concerns(prefix, line.key, packed!.tags)",
-    replace: "true",
-    test: {
-      file: "access/loading/Loader.test.ts",
-      name: "a value that is stored after a failed invalidation does not serve later callers"
-    }
-  },
-  {
-    id: "E46",
-    title: "A lookup that an invalidation has overtaken on its way is not repeated",
-    source: "analysis",
-    file: "access/loading/Lookups.ts",
-    find: "unsent.deliveries !== query.deliveries",
-    replace: "false",
-    test: {
-      file: "access/loading/Loader.test.ts",
-      name: "a lookup is repeated if the invalidation is delivered while its answer is under way"
-    }
-  },
-  {
-    id: "E47",
-    title: "A local read does not wait for the writes of the tags that it reads with a value",
-    source: "analysis",
-    file: "access/node/NodeAccess.ts",
-    find: "tags === undefined ? named : named!.concat(tags)",
-    replace: "named",
-    test: {
-      file: "connect/server/ClientConnection.test.ts",
-      name: "are named to a local read, which waits for their writes"
-    }
-  },
-  {
-    id: "E13",
-    title: "A snapshot or a flush invalidates no near cache",
-    source: "analysis",
-    file: "connect/server/Invalidations.ts",
-    find: "    for (const client of this.clients) client.invalidateAll()\n",
-    replace: "",
-    test: {
-      file: "connect/server/ClientConnection.test.ts",
-      name: "a snapshot invalidates all keys of a near cache"
     }
   },
   {

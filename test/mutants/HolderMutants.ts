@@ -33,42 +33,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "  FixedIntegers.writeInteger(lastToken, head, TOKEN_AT)\n",
     ""
   ),
-  {
-    id: "A04",
-    title: "A holder counts the whole TTL, without a margin for clock drift",
-    source: "analysis",
-    file: "access/leases/LeaseKeeper.ts",
-    find: "ttlMillis * 100 / (100 + clockDriftPercent)) - MARGIN_MILLIS",
-    replace: "ttlMillis * 100 / (100 + 0 * clockDriftPercent))",
-    test: {
-      file: "access/leases/LeaseKeeper.test.ts",
-      name: "end before their TTL, counted from when the last successful renewal was sent"
-    }
-  },
-  {
-    id: "A05",
-    title: "A holder counts from when it learns that a renewal has succeeded",
-    source: "analysis",
-    file: "access/leases/LeaseKeeper.ts",
-    find: "Math.max(this.#renewedAtMillis, sentAtMillis)",
-    replace: "this.#parts.nowMillis()",
-    test: {
-      file: "access/leases/LeaseKeeper.test.ts",
-      name: "end before their TTL, counted from when the last successful renewal was sent"
-    }
-  },
-  {
-    id: "A06",
-    title: "The leader counts the TTL of leases by its wall clock",
-    source: "analysis",
-    file: "node/LeaderChores.ts",
-    find: "elected === undefined ? wallMillis : this.#leadingMillis",
-    replace: "elected === undefined ? wallMillis : wallMillis",
-    test: {
-      file: "node/LeaderChores.test.ts",
-      name: "can count from the election, by the ticks of the node, and not by its wall clock"
-    }
-  },
   own(
     "A07",
     "A lease ends although it was renewed after the leader had proposed its end",

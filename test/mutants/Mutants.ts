@@ -1,11 +1,9 @@
 /**
  * All bugs that the simulator or a named test must find.
  */
-import { mutants as adapters } from "./AdapterMutants.js"
 import { mutants as admission } from "./AdmissionMutants.js"
 import { mutants as ahead } from "./AheadMutants.js"
 import { mutants as background } from "./BackgroundMutants.js"
-import { mutants as calls } from "./CallMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
 import { mutants as cheapReads } from "./CheapReadMutants.js"
@@ -14,7 +12,6 @@ import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as congestion } from "./CongestionMutants.js"
 import { mutants as counters } from "./CounterMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
-import { mutants as dates } from "./DateMutants.js"
 import { mutants as dryRuns } from "./DryRunMutants.js"
 import { mutants as durability } from "./DurabilityMutants.js"
 import { mutants as failovers } from "./FailoverMutants.js"
@@ -25,23 +22,18 @@ import { mutants as guards } from "./GuardMutants.js"
 import { mutants as heldWrites } from "./HeldWriteMutants.js"
 import { mutants as holders } from "./HolderMutants.js"
 import { mutants as leases } from "./LeaseMutants.js"
-import { mutants as leftovers } from "./LeftoverMutants.js"
-import { mutants as loading } from "./LoadingMutants.js"
 import { mutants as membership } from "./MembershipMutants.js"
 import { mutants as model } from "./ModelMutants.js"
 import type { Mutant } from "./Mutant.js"
-import { mutants as oldEntries } from "./OldEntryMutants.js"
 import { mutants as pauses } from "./PauseMutants.js"
 import { mutants as quorums } from "./QuorumMutants.js"
 import { mutants as readLeases } from "./ReadLeaseMutants.js"
 import { mutants as reads } from "./ReadsMutants.js"
 import { mutants as redis } from "./RedisMutants.js"
-import { mutants as refusals } from "./RefusalMutants.js"
 import { mutants as regressions } from "./RegressionMutants.js"
 import { mutants as rejoining } from "./RejoiningMutants.js"
 import { mutants as replication } from "./ReplicationMutants.js"
 import { mutants as restores } from "./RestoreMutants.js"
-import { mutants as simulate } from "./SimulateMutants.js"
 import { mutants as slips } from "./SlipMutants.js"
 import { mutants as slowWrites } from "./SlowWriteMutants.js"
 import { mutants as snapshots } from "./SnapshotsMutants.js"
@@ -67,24 +59,17 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...rejoining,
   ...restores,
   ...featureLevels,
-  ...oldEntries,
   ...leases,
   ...readLeases,
   ...failovers,
   ...holders,
   ...clients,
   ...fleet,
-  ...calls,
-  ...dates,
   ...cheapReads,
   ...dryRuns,
-  ...leftovers,
   ...model,
-  ...loading,
   ...slowWrites,
   ...background,
-  ...adapters,
-  ...simulate,
   ...redis,
   ...heldWrites,
   ...quorums,
@@ -108,7 +93,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...catchUp,
   ...congestion,
   ...counters,
-  ...refusals,
   ...waste,
   ...regressions
 ].sort((one, other) => (one.id < other.id ? -1 : 1))

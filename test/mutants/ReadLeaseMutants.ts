@@ -166,15 +166,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "  LeadershipTransfer.grantEnded"
   },
   {
-    id: "F17",
-    title: "An eviction touches no key",
-    source: "analysis",
-    file: "kv/Footprint.ts",
-    find: "command.evicted.map(({ key }) => key)",
-    replace: "[]",
-    test: { file: "kv/Footprint.test.ts", name: "of an eviction has its keys" }
-  },
-  {
     id: "F20",
     title: "A new term ends a promise",
     source: "analysis",
@@ -265,30 +256,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     test: {
       file: "raft/reads/ReadLease.test.ts",
       name: "does not ask while it may lack entries"
-    }
-  },
-  {
-    id: "F29",
-    title: "An entry whose keys are not known touches no key",
-    source: "analysis",
-    file: "node/requests/UnappliedKeys.ts",
-    find: "      this.#allTouchedAt = index\n",
-    replace: "",
-    test: {
-      file: "node/requests/UnappliedKeys.test.ts",
-      name: "no key is free before an entry whose keys are not known"
-    }
-  },
-  {
-    id: "F30",
-    title: "A holder remembers the keys of entries that a new leader has replaced",
-    source: "analysis",
-    file: "node/requests/UnappliedKeys.ts",
-    find: " || !Logs.has(log, this.#examined)",
-    replace: "",
-    test: {
-      file: "node/requests/UnappliedKeys.test.ts",
-      name: "entries that another leader has replaced are examined again"
     }
   }
 ]

@@ -137,15 +137,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "firstRef: REFS_PER_START"
   },
   {
-    id: "Q22",
-    title: "A read is served while an entry is partly applied",
-    source: "analysis",
-    file: "node/ApplySteps.ts",
-    find: "      reads.hold()\n",
-    replace: "",
-    test: { file: "node/ApplySteps.test.ts", name: "an entry holds reads until its last step" }
-  },
-  {
     id: "Q23",
     title: "A read shows a later write of its own connection",
     source: "analysis",

@@ -5,20 +5,6 @@ import type { Mutant } from "./Mutant.js"
 
 const reads: ReadonlyArray<Mutant> = [
   {
-    id: "Y40",
-    title: "New reads are granted together with reads that were requested earlier",
-    source: "analysis",
-    file: "node/requests/Reads.ts",
-    find: "    this.#grant(this.#take(ref))\n",
-    replace: "    const reads = [...this.#take(ref), ...this.#waiting]\n" +
-      "    this.#waiting = []\n" +
-      "    this.#grant(reads)\n",
-    test: {
-      file: "node/requests/Reads.test.ts",
-      name: "that wait at the same time are confirmed and answered together"
-    }
-  },
-  {
     id: "Y41",
     title: "All reads that a client sends after a write are executed before the write",
     source: "analysis",

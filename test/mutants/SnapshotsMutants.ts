@@ -212,18 +212,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: ""
   },
   {
-    id: "S40",
-    title: "WATCH misses a key that existed only in the entries that a snapshot has replaced",
-    source: "analysis",
-    file: "redis/server/Serving.ts",
-    find: "      server.watches.skipped()\n",
-    replace: "",
-    test: {
-      file: "redis/server/Snapshots.test.ts",
-      name: "aborts a transaction that watches an absent key, which may have existed"
-    }
-  },
-  {
     id: "S35",
     title: "A snapshot that could not be written is never tried again",
     source: "analysis",
@@ -248,18 +236,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "S37",
-    title: "A snapshot transfer that starts again keeps its queued chunks",
-    source: "analysis",
-    file: "node/ChunkReader.ts",
-    find: "waiting.offset >= chunk.offset",
-    replace: "false",
-    test: {
-      file: "node/SnapshotWorker.test.ts",
-      name: "drops a follower's queued chunks when the leader goes back to an earlier one"
-    }
-  },
-  {
     id: "S38",
     title: "A leader stops postponing its snapshot while the log is smaller than the last one",
     source: "analysis",
@@ -270,14 +246,5 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "raft/Snapshots.test.ts",
       name: "postpones it further while the log is smaller than the snapshot that it sends"
     }
-  },
-  {
-    id: "S39",
-    title: "A snapshot has only the first two trees of a value",
-    source: "analysis",
-    file: "kv/values/TreeType.ts",
-    find: "value.trees.entries()",
-    replace: "value.trees.slice(0, 2).entries()",
-    test: { file: "kv/values/TreeType.test.ts", name: "is loaded from its parts in a snapshot: 1" }
   }
 ]

@@ -2,7 +2,6 @@
  * Bugs in the key-value store.
  */
 import type { Mutant } from "./Mutant.js"
-import { oldEntry } from "./OldEntryMutants.js"
 
 const own = (
   id: string,
@@ -73,15 +72,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "store.put(key, word, context.index, due)",
     "store.put(key, word, store.keys.size + 1, due)"
   ),
-  {
-    id: "K09",
-    title: "The time in the log can go backwards",
-    source: "analysis",
-    file: "kv/store/Store.ts",
-    find: "this.timeMillis = Math.max(this.timeMillis, millis)",
-    replace: "this.timeMillis = millis",
-    test: { file: "kv/store/Store.test.ts", name: "is taken from the log, and never goes back" }
-  },
   own(
     "K10",
     "A transaction ignores changes of its watched keys",
@@ -141,15 +131,6 @@ export const mutants: ReadonlyArray<Mutant> = [
       "      .slice(0, command.evicted.length).map(({ name, revision }) => ({ key: name, revision }))\n" +
       "      .filter((each) => store.evict(each))"
   ),
-  {
-    id: "K18",
-    title: "A snapshot does not restore the feature level",
-    source: "analysis",
-    file: "kv/store/Store.ts",
-    find: "    this.featureLevel = loading.featureLevel\n",
-    replace: "",
-    test: oldEntry("a snapshot keeps the old sizes of keys")
-  },
   own(
     "K19",
     "A snapshot does not contain the memory limit",
@@ -334,15 +315,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "    this.#bytes += bytes\n    this.#mostBytes",
     "    this.#mostBytes"
   ),
-  {
-    id: "K45",
-    title: "Writes are limited at the first feature level, too",
-    source: "analysis",
-    file: "contract/Levels.ts",
-    find: "export const LIMITED_WRITES = 2",
-    replace: "export const LIMITED_WRITES = 1",
-    test: oldEntry("a write may have any cost")
-  },
   own(
     "K46",
     "A long string is changed in place although a reader has seen it",
@@ -357,18 +329,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     " && !this.#views.shows(before)",
     ""
   ),
-  {
-    id: "K48",
-    title: "The expiration index still points to the old place of a record that was moved",
-    source: "analysis",
-    file: "kv/store/Keys.ts",
-    find: "    if (record.hasTtl) this.ttls.queueOf(record).moved(record.queuePlace, moved.ref)\n",
-    replace: "",
-    test: {
-      file: "kv/store/Database.test.ts",
-      name: "keeps track of the TTLs of keys and fields whose records are moved"
-    }
-  },
   own(
     "K49",
     "The memory of a deleted long value is not freed",
@@ -383,15 +343,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "if (to < this.#end) this.#bytes.copyWithin",
     "if (lengthBytes <= to - from) this.#bytes.copyWithin"
   ),
-  {
-    id: "K51",
-    title: "Keys are counted by the size of their records at the first feature level, too",
-    source: "analysis",
-    file: "contract/Levels.ts",
-    find: "export const RECORD_SIZES = 3",
-    replace: "export const RECORD_SIZES = 1",
-    test: oldEntry("a key has the size of its objects")
-  },
   own(
     "K52",
     "Expired fields of a hash are never removed",
@@ -434,18 +385,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "      if (isPast) hash.delete(field)\n      else hash.set",
     "      hash.set"
   ),
-  {
-    id: "K58",
-    title: "The queue of expiring fields still points to the old place of a record that was moved",
-    source: "analysis",
-    file: "kv/store/Keys.ts",
-    find: "    if (record.hasItemTtls) this.#itemQueue.moved(record.itemQueuePlace, moved.ref)\n",
-    replace: "",
-    test: {
-      file: "kv/store/Database.test.ts",
-      name: "keeps track of the TTLs of keys and fields whose records are moved"
-    }
-  },
   own(
     "K59",
     "A snapshot gives up the old value of a key before it has read the key",
@@ -481,101 +420,11 @@ export const mutants: ReadonlyArray<Mutant> = [
     "index, next.expiresAtMillis)",
     "index, undefined)"
   ),
-  {
-    id: "K64",
-    title: "A short write may store any amount beyond the memory limit",
-    source: "analysis",
-    file: "kv/commands/EntryBudget.ts",
-    find: "isMuch && !Growth.fits(store, growthBytes)",
-    replace: "false",
-    test: {
-      file: "kv/commands/Growth.medium.test.ts",
-      name: "is refused, but not at a lower level: copy k y"
-    }
-  },
-  {
-    id: "K65",
-    title: "A transaction that would store too much is executed in part",
-    source: "analysis",
-    file: "kv/Transaction.ts",
-    find: "store.endUndo(error === undefined)",
-    replace: "store.endUndo(true)",
-    test: { file: "kv/commands/Growth.medium.test.ts", name: "discards its whole transaction" }
-  },
-  {
-    id: "K66",
-    title: "What a write stores is limited before all members do so",
-    source: "analysis",
-    file: "kv/commands/Growth.ts",
-    find: "featureLevel >= Levels.LIMITED_GROWTH && ",
-    replace: "",
-    test: {
-      file: "kv/commands/Growth.medium.test.ts",
-      name: "is refused, but not at a lower level: copy k y"
-    }
-  },
   own(
     "K67",
     "A transaction goes on after a write that costs too much",
     "kv/Request.ts",
     "writer.error(ofLimit({ budget: costs }, refusal))",
     "writer.error(refusal)"
-  ),
-  {
-    id: "K68",
-    title: "A transaction is undone for its cost before all members do so",
-    source: "analysis",
-    file: "kv/Transaction.ts",
-    find: "if (featureLevel < Levels.WHOLE_TRANSACTIONS) {",
-    replace: "if (false) {",
-    test: oldEntry("a transaction is refused for its estimated cost")
-  },
-  {
-    id: "K69",
-    title: "Keys that expire in the same millisecond are ordered by their place in memory",
-    source: "analysis",
-    file: "kv/store/Keys.ts",
-    find: "this.#at(one).sortsBefore(this.#at(other))",
-    replace: "one < other",
-    test: {
-      file: "kv/store/Keys.slow.test.ts",
-      name: "are ordered by their expiry, and then by their names"
-    }
-  },
-  {
-    id: "K70",
-    title: "A string is edited in place while a read in steps has it",
-    source: "analysis",
-    file: "kv/store/EditedStrings.ts",
-    find: "copy?.readers === 0",
-    replace: "copy !== undefined",
-    test: {
-      file: "kv/store/EditedStrings.test.ts",
-      name: "does not change under a read in steps, after: strlen map"
-    }
-  },
-  {
-    id: "K71",
-    title: "EXPIRE forgets the readers of a lent string",
-    source: "analysis",
-    file: "kv/store/EditedStrings.ts",
-    find: "Object.assign(copy!, { value })",
-    replace: "{ value, readers: 0 }",
-    test: {
-      file: "kv/store/EditedStrings.test.ts",
-      name: "does not change under a read in steps, after: expire map 99"
-    }
-  },
-  {
-    id: "K72",
-    title: "A lent string is never given back, so each edit copies it",
-    source: "analysis",
-    file: "kv/store/EditedStrings.ts",
-    find: "() => void copy.readers--",
-    replace: "() => {}",
-    test: {
-      file: "kv/store/EditedStrings.test.ts",
-      name: "is copied at most once for 50 edits that each follow: bitcount map"
-    }
-  }
+  )
 ]

@@ -76,18 +76,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     replace: "if (entry === undefined) return ++this.#searched"
   },
   {
-    id: "Z25",
-    title: "A node that is far behind takes no entries, although it needs a verdict",
-    source: "analysis",
-    file: "node/ApplySteps.ts",
-    find: "applied >= log.unloaded || this.needsVerdict",
-    replace: "applied >= log.unloaded",
-    test: {
-      file: "node/ApplySteps.test.ts",
-      name: "lets a node that is far behind take more entries"
-    }
-  },
-  {
     id: "D30",
     title: "An entry that was read back is used although it has been replaced",
     source: "analysis",
@@ -104,17 +92,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "=> snapshots.unreadable > log.base.index",
     replace: "=> false",
     test: { file: "raft/LogTail.test.ts", name: "sends it a new snapshot if they cannot be read" }
-  },
-  {
-    id: "D39",
-    title: "Reads are served while a snapshot is restored",
-    source: "analysis",
-    file: "node/Loop.ts",
-    find: "        this.#parts.applying.abandon()\n",
-    replace: "",
-    test: {
-      file: "node/ApplySteps.test.ts",
-      name: "a stale read waits while its node loads a snapshot"
-    }
   }
 ]

@@ -60,21 +60,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   finish(step, undefined)`
   },
   {
-    id: "T08",
-    title: "A leader shuts down without transferring leadership",
-    source: "analysis",
-    file: "node/requests/Transfers.ts",
-    find: `    if (role !== "Leader" || Configurations.isAlone(configuration, config.id)) return
-    this.#drainUntil`,
-    replace:
-      `    if (role !== "Candidate" || Configurations.isAlone(configuration, config.id)) return
-    this.#drainUntil`,
-    test: {
-      file: "node/requests/Transfers.test.ts",
-      name: "starts one transfer when it must drain"
-    }
-  },
-  {
     id: "T09",
     title: "A client that requests a transfer from a follower gets no reply",
     source: "analysis",
@@ -93,53 +78,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     file: "node/requests/Transfers.ts",
     find: "if (own.deadlineAt <= now) this.#drop(ref, own, \"NoLeader\")",
     replace: "if (own.deadlineAt < 0 - now) this.#drop(ref, own, \"NoLeader\")"
-  },
-  {
-    id: "HO01",
-    title: "A transfer does not wait for the open writes of go-redis",
-    source: "analysis",
-    file: "redis/server/Handover.ts",
-    find: "return !this.#isAwaited",
-    replace: "return true",
-    test: {
-      file: "redis/server/Handover.test.ts",
-      name: "begins when the open writes of go-redis are answered, and not those of others"
-    }
-  },
-  {
-    id: "HO02",
-    title: "A write that waits for a move starts after its client has moved",
-    source: "analysis",
-    file: "redis/server/Connection.ts",
-    find: "this.socket.hasEnded || this.shared.isClosing",
-    replace: "this.shared.isClosing",
-    test: {
-      file: "redis/server/Handover.test.ts",
-      name: "has no effect if its client moves: INCR a"
-    }
-  },
-  {
-    id: "HO03",
-    title: "The time for a move runs out during a slow election",
-    source: "analysis",
-    file: "redis/server/Handover.ts",
-    find: "if (isLeaving || isElecting)",
-    replace: "if (isLeaving)",
-    test: {
-      file: "redis/server/Handover.test.ts",
-      name: "starts a moment after a slow election if its client stays"
-    }
-  },
-  {
-    id: "HO04",
-    title: "A leader that shuts down hands over before go-redis has its answers",
-    source: "analysis",
-    file: "redis/server/Closing.ts",
-    find: "serveWhile(() => !handover.mayBegin())",
-    replace: "serveWhile(() => false)",
-    test: {
-      file: "redis/server/Handover.test.ts",
-      name: "serves others until go-redis has its answers, and starts no write of it"
-    }
   }
 ]

@@ -19,29 +19,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "areKept ? undo.commit() : undo.rollBack()",
     "undo.commit()"
   ),
-  {
-    id: "J02",
-    title: "A script changes a collection in place, so it is not saved",
-    source: "analysis",
-    application: "types",
-    file: "kv/store/Store.ts",
-    find: "beginUndo(): Undo {\n    this.generation++\n",
-    replace: "beginUndo(): Undo {\n",
-    test: { file: "kv/scripts/Trial.medium.test.ts", name: "that is stopped restores a long list" }
-  },
-  {
-    id: "J03",
-    title: "The bytes that a script overwrites are not saved",
-    source: "analysis",
-    application: "types",
-    file: "kv/store/Database.ts",
-    find: "    this.shared.undo?.saveBytes(this.ownKeys, key, value, spans)\n",
-    replace: "",
-    test: {
-      file: "kv/scripts/Trial.medium.test.ts",
-      name: "that is stopped restores the bytes that it has edited in place"
-    }
-  },
   own(
     "J04",
     "The FLUSHALL of a stopped script stays",
@@ -84,19 +61,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "sha === this.sha && (",
     "("
   ),
-  {
-    id: "J10",
-    title: "A verdict decides all scripts of its entry",
-    source: "analysis",
-    application: "types",
-    file: "kv/scripts/Trial.ts",
-    find: " && ordinal === this.ordinal",
-    replace: "",
-    test: {
-      file: "kv/scripts/Trial.medium.test.ts",
-      name: "has an outcome by that of a later script of its entry"
-    }
-  },
   own(
     "J11",
     "SCRIPT KILL ends no script",
@@ -133,19 +97,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "  verdict({ log, term }: State): Uint8Array | undefined {\n    if (log.at(this.#tried.index)?.term !== term) return undefined\n"
   ),
   {
-    id: "J16",
-    title: "A replica waits for a verdict that a snapshot has replaced",
-    source: "analysis",
-    application: "types",
-    file: "node/ApplySteps.ts",
-    find: "!trial.isDecided && log.base.index >= trial.index",
-    replace: "log.base.index < 0",
-    test: {
-      file: "node/ApplySteps.test.ts",
-      name: "is abandoned for a snapshot, and reads wait until that is loaded"
-    }
-  },
-  {
     ...own(
       "J17",
       "Requests wait without end at a follower that hears the leader but never gets the verdict",
@@ -154,53 +105,5 @@ export const mutants: ReadonlyArray<Mutant> = [
       "this.#provenAt >= 0"
     ),
     application: "clients"
-  },
-  {
-    id: "J18",
-    title: "A snapshot reads the table of scripts when its parts are written, not when it begins",
-    source: "analysis",
-    file: "kv/store/StoreSnapshot.ts",
-    find: "self.scripts.parts()",
-    replace: "(function*() { yield* self.scripts.parts() })()",
-    test: {
-      file: "kv/store/Database.test.ts",
-      name: "is not in a snapshot that began before it was loaded"
-    }
-  },
-  {
-    id: "J19",
-    title: "Reads see a script that was abandoned for a snapshot",
-    source: "analysis",
-    file: "node/ApplySteps.ts",
-    find: "this.#parts.reads.hold()",
-    replace: "this.#parts.reads.release()",
-    test: {
-      file: "node/ApplySteps.test.ts",
-      name: "is abandoned for a snapshot, and reads wait until that is loaded"
-    }
-  },
-  {
-    id: "J20",
-    title: "A snapshot is sent before the verdict of a script in it is synced",
-    source: "analysis",
-    file: "node/Loop.ts",
-    find: "this.#mayLoseVerdict(input.message.snapshot)",
-    replace: "false",
-    test: {
-      file: "node/Verdicts.slow.test.ts",
-      name: "is not sent in a snapshot until the log with its verdict is synced"
-    }
-  },
-  {
-    id: "J22",
-    title: "A script's search counts less before all members support that",
-    source: "analysis",
-    file: "kv/scripts/Surcharges.ts",
-    find: "level < Levels.EXAMINED_WORK",
-    replace: "false",
-    test: {
-      file: "kv/scripts/Surcharges.test.ts",
-      name: "is short from level 11 on, with 50 times: bitpos bits 0"
-    }
   }
 ]

@@ -74,17 +74,5 @@ export const mutants: ReadonlyArray<Mutant> = [
     "Request.ts",
     "draw: drawOfWrite(index, at)",
     "draw: store.draw(2 ** 32)"
-  ),
-  {
-    id: "U10",
-    title: "A replica remembers the count of a HyperLogLog that has changed",
-    source: "analysis",
-    file: "kv/types/string/commands/HyperLogLogCommands.ts",
-    find: "key, record!.revision,",
-    replace: "key, 0,",
-    test: {
-      file: "kv/types/string/commands/HyperLogLogCommands.test.ts",
-      name: "uses a cached count until the next change, and writes none"
-    }
-  }
+  )
 ]

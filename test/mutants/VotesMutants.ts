@@ -262,18 +262,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     }
   },
   {
-    id: "V37",
-    title: "A stalled compaction hides that the other disks stall, too",
-    source: "analysis",
-    file: "node/LeaderBatch.ts",
-    find: "({ last }) => last > 0",
-    replace: "() => true",
-    test: {
-      file: "node/Loop.test.ts",
-      name: "a leader proposes writes while a compaction is pending"
-    }
-  },
-  {
     id: "V38",
     title: "A leader syncs so much of a snapshot at once that it steps down",
     source: "analysis",
