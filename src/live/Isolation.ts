@@ -29,11 +29,13 @@ const guarded = (logger: Logger.Logger<unknown, unknown>): Logger.Logger<unknown
 
 /** Like `layer`, for a node of tests, which uses the application's `Clock` where it needs to. */
 export const exceptClock = <A, E, R>(self: Layer.Layer<A, E, R>): Layer.Layer<A, E, R> =>
-  AsyncContext.detachLayer(self).pipe(
+  // Effect would share the constant layers within `self`, such as a monitor, with any other node.
+  AsyncContext.detachLayer(Layer.fresh(self)).pipe(
     Layer.updateService(Logger.CurrentLoggers, (loggers) => new Set([...loggers].map(guarded))),
     Layer.provide(Layer.succeedContext(
       Context.make(Random.Random, random).pipe(
-        Context.add(Scheduler.Scheduler, EagerScheduler.scheduler)
+        Context.add(Scheduler.Scheduler, EagerScheduler.scheduler),
+        Context.add(Scheduler.PreventSchedulerYield, false)
       )
     ))
   )

@@ -48,7 +48,7 @@ export class Inbox {
       }
       this.#take = () => {
         try {
-          const ending = turn(this.takeAll())
+          const ending = Tasks.asTurn(() => turn(this.takeAll()))
           if (ending !== undefined) end(ending)
         } catch (defect) {
           end(Effect.die(defect))

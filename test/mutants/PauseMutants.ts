@@ -13,5 +13,13 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "node/Throttling.medium.test.ts",
       name: "repeated short pauses of the leader cause no election"
     }
+  },
+  {
+    id: "PA09",
+    title: "A woken fiber continues inside the code that wakes it",
+    source: "analysis",
+    file: "service/Tasks.ts",
+    find: "else if (operations === 1 && running !== this) return true",
+    replace: ""
   }
 ]

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect } from "effect"
 import * as Tasks from "../../src/service/Tasks.js"
+import { askSchedulersLate } from "./OtherEffect.js"
 
 const make = () => {
   const queue: Array<readonly [Tasks.Task, priority: number]> = []
@@ -54,5 +55,34 @@ describe("a fiber on a scheduler of tasks", () => {
     assert.strictEqual(queue[0]![1], 1)
     step()
     assert.deepStrictEqual([log, queue], [["continued"], []])
+  })
+})
+
+describe("a turn of a node", () => {
+  const waiting = ({ fork, say }: ReturnType<typeof make>) => {
+    const done = Deferred.makeUnsafe<void>()
+    fork(Effect.andThen(Deferred.await(done), say("woken")))
+    return () => Deferred.doneUnsafe(done, Effect.void)
+  }
+
+  it("may start fibers and wake them", () => {
+    const tasks = make()
+    const wake = waiting(tasks)
+    Tasks.asTurn(() => {
+      tasks.fork(Effect.andThen(tasks.say("began"), tasks.say("went on")))
+      wake()
+    })
+    assert.deepStrictEqual(tasks.log, ["began", "went on"])
+  })
+
+  it("fails if a fiber continues in it", () => {
+    const wake = waiting(make())
+    askSchedulersLate()
+    assert.throws(() => Tasks.asTurn(wake), "a fiber continued inside a turn")
+  })
+
+  it("cannot begin inside another", () => {
+    assert.throws(() => Tasks.asTurn(() => Tasks.asTurn(() => {})), "inside another turn")
+    assert.strictEqual(Tasks.asTurn(() => 1), 1)
   })
 })
