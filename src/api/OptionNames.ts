@@ -1,6 +1,6 @@
 /**
  * Refuses the names that a function does not know, because such an option may have been meant to
- * protect or separate data. It needs no Effect, so the adapters and Effect 4 can use it, too.
+ * protect or separate data. It needs no Effect, so the adapters can use it, too.
  */
 import * as Spelling from "./Spelling.js"
 

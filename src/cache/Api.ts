@@ -1,5 +1,5 @@
 /** What the cache offers to Effect, except the layers of a node. It loads no code of a node. */
-import { Effect, Layer, Redacted } from "effect"
+import { Config, Effect, Layer, Redacted } from "effect"
 import type { Connection } from "../api/Connection.js"
 import * as ClientTable from "../live/options/ClientTable.js"
 import { check } from "../live/options/OptionCheck.js"
@@ -90,6 +90,21 @@ export const layerClient = (
     const draining = Effect.acquireRelease(Requests.ofService, Closing.drain)
     return Layer.provideMerge(Layer.effectDiscard(draining), client)
   })
+
+/**
+ * Like `layerClient`, with options from Effect's configuration, such as environment variables:
+ *
+ * ```ts
+ * const CacheLive = RaftCache.layerClientConfig({
+ *   at: Config.String("CACHE_AT"),
+ *   password: Config.Redacted("CACHE_PASSWORD")
+ * })
+ * ```
+ */
+export const layerClientConfig = (
+  options: Config.Wrap<ClientOptions>
+): Layer.Layer<RaftCache, Invalid | RedisClientError | Config.ConfigError> =>
+  Layer.unwrap(Effect.map(Config.unwrap(options), layerClient))
 
 /**
  * Runs an application until it is interrupted. Closes the application before the node, so that its

@@ -19,12 +19,10 @@ import * as Simulation from "../api/Simulation.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
 import * as SystemTime from "../live/SystemTime.js"
 import { VERSION } from "../live/Version.js"
-import type { Node } from "../node/Node.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
 import * as SeededRandom from "../service/SeededRandom.js"
 import * as Tasks from "../service/Tasks.js"
 import { Invalid } from "./CacheError.js"
-import type { Backend } from "./Requests.js"
 
 /** All members but `embed` are plain functions, because the caller may have another Effect. */
 export interface Process {
@@ -46,16 +44,17 @@ export interface Process {
   readonly network: (ports: ReadonlyArray<number>) => ClientNetwork["Service"]
   /** Provides the cache or the state machine from the node of this machine. */
   readonly embed: (valid: NodeOptions.Valid) => Layer.Layer<never, Invalid>
-  /** Like `embed`, for the cache in another copy of this release. Rejects with a message. */
-  readonly lend: (valid: NodeOptions.Valid) => Promise<Lent>
+  /** Like `embed`, for another copy of this release. Rejects with a message. */
+  readonly lend: (valid: NodeOptions.Valid) => Promise<Loan>
   /** `COPY` in the bundle of the simulator. */
   readonly copy: symbol
   readonly version: string
 }
 
-/** The node of a simulated machine, as plain functions. */
-export interface Lent extends Pick<Backend, "access" | "hasLeader"> {
-  readonly node: Pick<Node["Service"], "changeMembers" | "status">
+/** The node of a simulated machine. The borrower must run none of its effects. */
+export interface Loan {
+  /** `Parts` of node/BorrowedNode.ts, or of machine/BorrowedMachine.ts. */
+  readonly parts: unknown
   readonly close: () => Promise<void>
 }
 
@@ -116,27 +115,39 @@ export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer
     )
   )
 
-const OTHER_COPY =
-  "the simulation is of another copy of raftcache, and cannot run this node. Install only one " +
-  "release. Test a state machine with the entry point for tests that belongs to its own, and " +
-  `give an entry the option shared: ["raftcache", "effect"]`
+const otherRelease = ({ version }: Process): Invalid =>
+  new Invalid({
+    message: `the simulation is of raftcache ${version}, and cannot run a node of ${VERSION}. ` +
+      "Install only one release"
+  })
+
+const borrowed = (simulated: Process, valid: NodeOptions.Valid) =>
+  Effect.acquireRelease(
+    Effect.tryPromise({
+      try: () => simulated.lend(valid),
+      catch: (error) => new Invalid({ message: Object(error).message })
+    }),
+    ({ close }) => Effect.promise(close)
+  )
 
 /**
- * Is `real`, unless it is built in a simulated process: then it uses the node of that machine. The
- * bundles have a copy of this package each, and only `borrow` can use the node of another copy.
+ * Is `real`, unless it is built in a simulated process: then it uses the node of that machine. Each
+ * bundle and each `entry` has its own copy of this package. `borrow` makes the service from the
+ * parts of a node that belongs to another copy.
  */
-export const orNode = <A, E>(
+export const orNode = <A, E, Parts>(
   valid: Result.Result<NodeOptions.Valid, Invalid>,
   real: Layer.Layer<A, E>,
-  borrow?: (simulated: Process, valid: NodeOptions.Valid) => Layer.Layer<never, Invalid>
+  borrow: (parts: Parts, valid: NodeOptions.Valid) => Layer.Layer<never>
 ): Layer.Layer<A, E | Invalid> =>
   Layer.suspend((): Layer.Layer<A, E | Invalid> => {
     const simulated = current()
     if (simulated === undefined) return real
-    const open = simulated.copy === COPY
-      ? simulated.embed
-      : simulated.version === VERSION && borrow?.bind(undefined, simulated)
-    if (!open) return Layer.unwrap(Effect.fail(new Invalid({ message: OTHER_COPY })))
-    const embedded = Effect.map(Effect.fromResult(valid), open)
-    return within(simulated, Layer.unwrap(embedded) as Layer.Layer<A, Invalid>)
+    const node = Effect.gen(function*() {
+      if (simulated.version !== VERSION) return yield* otherRelease(simulated)
+      const options = yield* Effect.fromResult(valid)
+      if (simulated.copy === COPY) return simulated.embed(options)
+      return borrow((yield* borrowed(simulated, options)).parts as Parts, options)
+    })
+    return within(simulated, Layer.unwrap(node) as Layer.Layer<A, Invalid>)
   })

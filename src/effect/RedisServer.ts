@@ -3,7 +3,7 @@ import type * as Server from "../redis/server/Server.js"
 import * as NodeCode from "./NodeCode.js"
 
 export type { Options } from "../redis/server/ServerOptions.js"
-export { RedisServer, RedisServerError } from "../service/RedisServer.js"
+export * from "../service/RedisServer.js"
 
 /**
  * Serves Redis clients until its scope closes. Then the node hands over its leadership, and the

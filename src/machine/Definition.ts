@@ -23,6 +23,8 @@ export interface Rules<State, Command, Answer>
 {
   readonly command: StoredJson.Schema<Command>
   readonly part: StoredJson.Schema<unknown>
+  /** Further advice for stored data that the schemas refuse. */
+  readonly ifUndecodable?: string
 }
 
 export const rulesOf = <State, Command, Answer, Part>(

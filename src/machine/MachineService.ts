@@ -8,6 +8,7 @@ import * as Lifetime from "../cache/Lifetime.js"
 import * as NodeRequests from "../cache/node/NodeRequests.js"
 import * as Replication from "../cache/Replication.js"
 import * as Requests from "../cache/Requests.js"
+import { EntryDefect } from "../node/EntryDefect.js"
 import type { Node, ReadMode } from "../node/Node.js"
 import type { StateMachine } from "../service/StateMachine.js"
 import { StorageError } from "../service/Storage.js"
@@ -57,8 +58,9 @@ export const orVersionError = <A, E, R>(
   self: Effect.Effect<A, E, R>
 ): Effect.Effect<A, E | StorageError, R> =>
   Effect.catchCause(self, (cause): Effect.Effect<never, E | StorageError> => {
-    const defects = cause.reasons.filter(Cause.isDieReason).map(({ defect }) => defect)
-    const unsupported = defects.find((each) => each instanceof Unsupported)
+    const unsupported = cause.reasons.filter(Cause.isDieReason)
+      .map(({ defect }) => defect instanceof EntryDefect ? defect.thrown : defect)
+      .find((each) => each instanceof Unsupported)
     return unsupported === undefined
       ? Effect.failCause(cause)
       : new StorageError({ reason: "Version", message: unsupported.message })
@@ -70,7 +72,6 @@ export const orVersionError = <A, E, R>(
  * members know it.
  */
 const announce = <State, Command, Answer>(
-  name: string,
   node: Node["Service"],
   replica: Replica<State, Command, Answer>
 ): Effect.Effect<void> =>
@@ -79,7 +80,7 @@ const announce = <State, Command, Answer>(
     const announced = yield* NodeRequests.look(node, replica, Requests.ask(node, "linearizable"))((
       it
     ) => it.versionOf(id))
-    const { version } = replica
+    const { name, version } = replica
     if (announced === version) return
     const command = { _tag: "Announcement", machine: name, member: id, version, members } as const
     yield* Replication.replicate(node.write, LogCommand.encode(command), () => Effect.void)
@@ -89,15 +90,15 @@ const announce = <State, Command, Answer>(
   )
 
 export const make = <State, Command, Answer>(
-  name: string,
   node: Node["Service"],
   replica: Replica<State, Command, Answer>,
-  reads: ReadMode
+  reads: ReadMode,
+  encoder: Pick<typeof replica, "encode"> = replica
 ): Effect.Effect<MachineService<State, Command, Answer>, never, Scope.Scope> => {
   const read = NodeRequests.look(node, replica, Requests.ask(node, reads))
   const submit = (command: Command): Effect.Effect<Answer, WriteError> =>
     Effect.suspend(() => {
-      const encoded = replica.encode(command)
+      const encoded = encoder.encode(command)
       if (Result.isFailure(encoded)) return new Invalid({ message: encoded.failure })
       const message = replica.unknownTo(command, node.status().members)
       if (message !== undefined) return new Unavailable({ reason: "Behind", message })
@@ -108,7 +109,7 @@ export const make = <State, Command, Answer>(
       )
     })
   return Effect.gen(function*() {
-    yield* Effect.forkScoped(announce(name, node, replica))
+    yield* Effect.forkScoped(announce(node, replica))
     return {
       submit,
       read: (look, given) =>
@@ -117,7 +118,7 @@ export const make = <State, Command, Answer>(
           (mode) => read(({ state }) => DefensiveCopies.copy(look(state)), mode)
         ),
       status: Effect.sync(node.status),
-      stopped: yield* Lifetime.untilClosed(orVersionError(node.stopped))
+      stopped: yield* Lifetime.untilClosed(node.stopped)
     }
   })
 }

@@ -58,7 +58,6 @@ export class Replica<State, Command, Answer> {
   readonly #definition: Rules<State, Command, Answer>
   readonly #decodeCommand: (text: string) => Result.Result<Command, string>
   readonly #encodeCommand: (command: Command) => Result.Result<StoredJson.Stored<Command>, Invalid>
-
   #state: State
   #now = 0
   /** The highest version that all members know. */
@@ -76,6 +75,10 @@ export class Replica<State, Command, Answer> {
 
   get state(): State {
     return this.#state
+  }
+
+  get name(): string {
+    return this.#definition.name
   }
 
   /** The version of the state machine that this process knows. */
@@ -128,8 +131,7 @@ export class Replica<State, Command, Answer> {
       case "Command": {
         const command = this.#decodeCommand(entry.json)
         if (Result.isFailure(command)) {
-          const why = command.failure
-          throw this.#unsupported(`the command at index ${index} cannot be decoded: ${why}`)
+          throw this.#undecodable(`the command at index ${index}`, command.failure)
         }
         const outcome = this.#carryOut(command.success, index)
         this.#last = { index, outcome }
@@ -173,12 +175,16 @@ export class Replica<State, Command, Answer> {
     this.#inForce = version
   }
 
-  #unsupported(why: string): Unsupported {
+  #undecodable(what: string, why: string): Unsupported {
+    return this.#unsupported(`${what} cannot be decoded: ${why}`, this.#definition.ifUndecodable)
+  }
+
+  #unsupported(why: string, advice = ""): Unsupported {
     const { name } = this.#definition
     return new Unsupported(
       `This process cannot take part in the cluster of the state machine ${name}: ${why}. Start ` +
         "it with the version of the application that the other members run, and with its own " +
-        "data folder."
+        `data folder.${advice && ` ${advice}`}`
     )
   }
 
@@ -235,8 +241,7 @@ export class Replica<State, Command, Answer> {
   #decodePart(text: string): unknown {
     const part = StoredJson.decoderOf(this.#definition.part)(text)
     if (Result.isSuccess(part)) return part.success
-    const why = part.failure
-    throw this.#unsupported(`the state in the snapshot cannot be decoded: ${why}`)
+    throw this.#undecodable("the state in the snapshot", part.failure)
   }
 
   /** The commands that the leader proposes on its own: only entries with the current time. */

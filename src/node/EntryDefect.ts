@@ -4,6 +4,8 @@ import type { Index } from "../raft/EntryId.js"
 
 export class EntryDefect extends Error {
   override readonly name = "EntryDefect"
+  /** Not the `cause`, which Effect would print again. */
+  readonly #thrown: unknown
 
   /** The message has the stack of `thrown`, because Effect cuts a stack at the first generator. */
   constructor(index: Index, command: string | undefined, thrown: unknown) {
@@ -14,5 +16,10 @@ export class EntryDefect extends Error {
         String(Predicate.hasProperty(thrown, "stack") ? thrown.stack : thrown)
     )
     this.stack = `${this.name}: ${this.message}`
+    this.#thrown = thrown
+  }
+
+  get thrown(): unknown {
+    return this.#thrown
   }
 }

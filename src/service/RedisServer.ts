@@ -1,4 +1,4 @@
-/** The service and the error of the Redis server, for modules that must not load the server. */
+/** The service, error and constants of the Redis server, for modules that must not load it. */
 import { Context, Data } from "effect"
 
 /**
@@ -28,3 +28,22 @@ export class RedisServer extends Context.Service<RedisServer, {
   readonly host: string
   readonly port: number
 }>()("raftcache/RedisServer") {}
+
+/** Default maximum number of open connections. */
+export const CONNECTIONS_LIMIT = 10_000
+
+/** Default master name of the cluster for Sentinel clients. */
+export const GROUP_NAME = "raftcache"
+
+/** Time without traffic after which TCP keepalive checks whether the client is still there. */
+export const KEEP_ALIVE_MILLIS = 300_000
+
+/**
+ * How long a closing server keeps its connections open after the node has handed over, so that
+ * clients of Sentinel learn of the new leader, and clients of `connect` can move to another node
+ * first.
+ */
+export const LINGER_MILLIS = 250
+
+/** How long a closing server waits for pending replies. */
+export const CLOSE_GRACE_MILLIS = 2_000

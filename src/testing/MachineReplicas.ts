@@ -12,6 +12,9 @@ import * as MachineApplication from "./MachineApplication.js"
 import type { Replicas } from "./Replicas.js"
 import { SETTINGS } from "./Replicas.js"
 
+/** Has the `Parts` of machine/BorrowedMachine.ts, for another copy of this package. */
+export class Lendable extends Context.Service<Lendable, object>()("raftcache/Lendable") {}
+
 export const make = <State, Command, Answer>(
   definition: Rules<State, Command, Answer>
 ): Replicas => {
@@ -25,11 +28,16 @@ export const make = <State, Command, Answer>(
   return {
     machine: name,
     application: { ...MachineApplication.make(definition, { invariants: {} }), machine },
-    provide: (node, machine, { reads } = SETTINGS) =>
-      Effect.map(
-        MachineService.make(name, node, replicas.get(machine)!, reads),
-        (service) => Context.make(tagOf<string, State, Command, Answer>(name), service)
-      ),
+    provide: (node, machine, { reads } = SETTINGS) => {
+      const replica = replicas.get(machine)!
+      return Effect.map(
+        MachineService.make(node, replica, reads),
+        (service) =>
+          Context.make(tagOf<string, State, Command, Answer>(name), service).pipe(
+            Context.add(Lendable, { node, replica })
+          )
+      )
+    },
     isAwake: () => false
   }
 }

@@ -1,6 +1,7 @@
-import { Clock, Effect } from "effect"
+import { Clock, Deferred, Effect, Layer } from "effect"
+import { Redis } from "effect/persistence/Redis"
 import { expect, it } from "vitest"
-import { RaftCache } from "../../src/index.js"
+import { layerRedis, RaftCache } from "../../src/index.js"
 import { simulate } from "../../src/testing/promise/index.js"
 
 it("an interrupted read does not delay the end of its client in an outage", () =>
@@ -28,3 +29,33 @@ it("a write whose fiber ends with its scope is still sent", () =>
     await run(Effect.scoped(program))
     expect(await run(RaftCache.getMany(["a"]))).toMatchObject([{ value: "1" }])
   }))
+
+it.each<readonly [string, Effect.Effect<unknown, unknown, RaftCache.RaftCache | Redis>]>([
+  ["command", RaftCache.command(["BLPOP", "jobs", 0])],
+  ["layerRedis", Redis.use(({ send }) => send("BLPOP", "jobs", "0"))]
+])(
+  "workers that end with their scope lose no job of %s",
+  (_, take) =>
+    simulate({ nodes: 1, seed: 1 }, async (cluster) => {
+      const [jobs, workers] = [2_000, 10]
+      let taken = 0
+      // It ends while the replies of the other workers are arriving.
+      const deployment = (count: number) =>
+        Effect.scoped(Effect.gen(function*() {
+          const [enough, last] = [yield* Deferred.make<void>(), taken + count]
+          const work = Effect.map(
+            take,
+            () => ++taken >= last && Deferred.doneUnsafe(enough, Effect.void)
+          )
+          yield* Effect.replicateEffect(Effect.forkScoped(Effect.forever(work)), workers)
+          yield* Deferred.await(enough)
+        }))
+      const program = Effect.gen(function*() {
+        yield* RaftCache.command(["RPUSH", "jobs", ...Array(jobs).keys()])
+        for (let count = 1; count <= workers; count++) yield* deployment(count)
+        return yield* RaftCache.command(["LLEN", "jobs"])
+      })
+      const layer = Layer.provideMerge(layerRedis, RaftCache.layerClient(cluster.url))
+      expect(await Effect.runPromise(Effect.provide(program, layer))).toBe(jobs - taken)
+    })
+)

@@ -1,9 +1,10 @@
-import { Effect, Layer, Logger, Redacted, Schema } from "effect"
+import { Config, ConfigProvider, Effect, Layer, Logger, Redacted, Schema } from "effect"
 import { mkdtemp, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { assert, it, onTestFinished } from "vitest"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache, RedisServer } from "../../src/index.js"
+import { serve } from "../entrances/Connected.js"
 import { freePorts } from "../process/Cluster.js"
 
 it.each<readonly [object, string]>([
@@ -67,4 +68,25 @@ it("layerMemory of Effect 4 logs to the loggers of the application", async () =>
     Effect.runPromise
   )
   assert.include(String(lines), "not stored")
+})
+
+it("a client takes its options from the configuration", async () => {
+  const layer = RaftCache.layerClientConfig({ at: Config.Redacted("CACHE_AT") })
+  const run = (variables: object) =>
+    Effect.provide(RaftCache.command(["INCR", "n"]), layer).pipe(
+      Effect.provide(ConfigProvider.layer(ConfigProvider.fromUnknown(variables))),
+      Effect.runPromise
+    )
+  assert.strictEqual(await run({ CACHE_AT: await serve() }), 1)
+  assert.include(await run({}).catch(String), "CACHE_AT")
+})
+
+it("RedisServer has the constants of the server", () => {
+  assert.includeMembers(Object.keys(RedisServer), [
+    "CLOSE_GRACE_MILLIS",
+    "CONNECTIONS_LIMIT",
+    "GROUP_NAME",
+    "KEEP_ALIVE_MILLIS",
+    "LINGER_MILLIS"
+  ])
 })

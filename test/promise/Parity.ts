@@ -17,6 +17,7 @@ type OfEffect =
   | "launch"
   | "layer"
   | "layerClient"
+  | "layerClientConfig"
   | "layerConfig"
   | "layerMemory"
   | "validate"

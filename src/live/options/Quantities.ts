@@ -42,23 +42,32 @@ export const shortMillis = (given: unknown): number => {
   return Number(count) * (UNIT_MILLIS.get(unit) ?? NaN)
 }
 
-const PARTS = /^(weeks|days|hours|minutes|(milli|micro|nano)?seconds)$/
+const UNIT = /^(week|day|hour|minute|(milli|micro|nano)?second)s$/
 
-/** Effect reads any object, such as a `Date` or `{ minute: 5 }`, as a duration of 0. */
-const isDurationInput = (given: unknown): given is Duration.Input => {
-  if (!Predicate.isObject(given) || Duration.isDuration(given)) return given !== undefined
-  const parts = Object.entries(given)
+/**
+ * Whether an object names a duration, like `{ minutes: 5 }`. Effect takes any other object for
+ * zero, also a `Date` and `{ minute: 5 }`, and a TTL of zero deletes the key.
+ */
+const hasUnits = (input: object): boolean => {
+  const parts = Object.entries(input).filter(([, amount]) => amount !== undefined)
   return parts.length > 0 &&
-    parts.every(([name, count]) => PARTS.test(name) && typeof count === "number")
+    parts.every(([unit, amount]) => UNIT.test(unit) && typeof amount === "number" && !isNaN(amount))
+}
+
+/** The milliseconds of a duration of Effect. NaN for anything else. */
+export const effectMillis = (given: unknown): number => {
+  if (typeof given === "number") return given
+  if (Predicate.isObject(given) && !Duration.isDuration(given) && !hasUnits(given)) return NaN
+  return Option.match(Duration.fromInput(given as Duration.Input), {
+    onNone: () => NaN,
+    onSome: Duration.toMillis
+  })
 }
 
 /** A plain number is milliseconds. NaN if `given` is no duration. */
 export const toMillis = (given: unknown): number => {
   if (typeof given === "number" || Number.isFinite(toNumber(given))) return toNumber(given)
   const input = typeof given === "string" ? given.trim().toLowerCase() : given
-  if (!isDurationInput(input)) return shortMillis(input)
-  return Option.match(Duration.fromInput(input), {
-    onNone: () => shortMillis(input),
-    onSome: Duration.toMillis
-  })
+  const short = shortMillis(input)
+  return Number.isNaN(short) ? effectMillis(input) : short
 }

@@ -1,25 +1,16 @@
 /** The graceful shutdown of the Redis server (docs/operations.md#graceful-shutdown-and-restart). */
 import { Clock, Deferred, Effect, Exit, Option } from "effect"
 import { monotonicMillis } from "../../service/MonotonicTime.js"
+import { CLOSE_GRACE_MILLIS, LINGER_MILLIS } from "../../service/RedisServer.js"
 import type { Bound } from "../../service/Socket.js"
 import type { Connection } from "./Connection.js"
 import type { Shared } from "./ServerContext.js"
-
-/**
- * How long a closing server keeps its connections open after the node has handed over, so that
- * clients of Sentinel learn of the new leader, and clients of `connect` can move to another node
- * first.
- */
-export const LINGER_MILLIS = 250
 
 /**
  * How long a closing server serves on after a blocking command has taken an item. Celery and RQ
  * record the item with further commands, and lose it if those get no reply.
  */
 export const WORKERS_MILLIS = 200
-
-/** How long a closing server waits for pending replies. */
-export const CLOSE_GRACE_MILLIS = 2_000
 
 /** How long a closing server serves on at most, for all these reasons together. */
 export const SERVING_MILLIS = 2_500

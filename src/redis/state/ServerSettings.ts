@@ -5,8 +5,9 @@
  */
 import * as Command from "../../contract/Command.js"
 import { DATABASES } from "../../contract/Command.js"
+import { KEEP_ALIVE_MILLIS } from "../../service/RedisServer.js"
 import type { Client, Server } from "../commands/Command.js"
-import { KEEP_ALIVE_MILLIS, PUSHED_LIMIT_BYTES } from "../server/ServerContext.js"
+import { PUSHED_LIMIT_BYTES } from "../server/ServerContext.js"
 import { seesCluster } from "./ConnectedClient.js"
 import * as MemorySettings from "./MemorySettings.js"
 import type { Setting } from "./Settings.js"

@@ -1,0 +1,19 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import { read, root } from "./Markdown.js"
+
+/** Imports the first program in a section of docs/upgrades.md. It uses the sources. */
+export const recipeOf = async <Exports = any>(section: string): Promise<Exports> => {
+  const [, text = ""] = read("docs/upgrades.md").split(`\n### ${section}\n`)
+  const [, code = ""] = /^```js\n([^]*?)^```/m.exec(text) ?? []
+  // Within the project, so that the program gets the Effect of the test.
+  mkdirSync(join(root, "coverage"), { recursive: true })
+  const folder = mkdtempSync(join(root, "coverage/recipe-"))
+  try {
+    const file = join(folder, "recipe.mjs")
+    writeFileSync(file, code.replace(`from "raftcache"`, `from "../../src/index.js"`))
+    return await import(file)
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
