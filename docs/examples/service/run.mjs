@@ -8,7 +8,7 @@
  *   node docs/examples/service/run.mjs 127.0.0.1:6379,127.0.0.1:6380 8081
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import { Effect, FiberSet, Layer, Stream } from "effect"
+import { Effect, FiberSet, Layer, Logger, Stream } from "effect"
 import { createServer } from "node:http"
 import { RaftCache } from "raftcache"
 import * as Shop from "./Shop.mjs"
@@ -125,5 +125,6 @@ const WarehouseLive = Layer.succeed(Shop.Warehouse, {
 RaftCache.launch(Layer.merge(HttpLive, Shop.ShippingLive)).pipe(
   Effect.provide(WarehouseLive),
   Effect.provide(CacheLive),
+  Effect.provide(Logger.layer([Logger.consoleLogFmt])),
   NodeRuntime.runMain
 )

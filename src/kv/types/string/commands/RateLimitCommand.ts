@@ -1,7 +1,7 @@
 /**
  * RATELIMIT, which Redis does not have: there a rate limiter needs a script. It takes tokens from a
  * limit in one log entry and by the log's clock, so concurrent requests never conflict. The two
- * algorithms are those of `RateLimiter` in `@effect/experimental`.
+ * algorithms are those of Effect's `RateLimiter`.
  */
 import * as Latin1 from "../../../../base/bytes/Latin1.js"
 import { keyAt, matches } from "../../../../contract/Words.js"
