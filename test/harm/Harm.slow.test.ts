@@ -1,8 +1,9 @@
 import { execFileSync } from "node:child_process"
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
+import * as Commits from "../Commits.mjs"
 import { runScript } from "../Script.js"
 
 const ROW = "no fault | connect: script beside a server"
@@ -14,11 +15,12 @@ describe("npm run harm", { timeout: 600_000 }, () => {
   const harm = (...words: Array<string>) => runScript(cwd, "test/harm/harm.mjs", words)
 
   // The working tree is 0.10.0, whose `close` waits for the refresh of another process.
-  beforeAll(() => {
+  beforeAll(async () => {
     const git = (...words: Array<string>) => execFileSync("git", words, { cwd, stdio: "pipe" })
     git("clone", "--shared", "--no-checkout", root, ".")
     git("checkout", "1b1a4129")
-    symlinkSync(join(root, "node_modules"), join(cwd, "node_modules"), "junction")
+    await Commits.linkPackages(cwd)
+    cpSync(join(root, "test/Commits.mjs"), join(cwd, "test/Commits.mjs"))
     const filter = (path: string) => !path.endsWith("harm/node_modules")
     cpSync(import.meta.dirname, join(cwd, "test/harm"), { recursive: true, filter })
     git("apply", "test/harm/delays.patch")

@@ -1,8 +1,8 @@
 /** Builds the trees that harm.mjs compares, and runs rows with them in processes. */
 import { execFileSync, fork } from "node:child_process"
-import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { statSync } from "node:fs"
 import { join } from "node:path"
+import * as Commits from "../Commits.mjs"
 
 /** Far longer than a run takes, unless it is endless. */
 const RUN_LIMIT_MILLIS = 300_000
@@ -10,12 +10,10 @@ const RUN_LIMIT_MILLIS = 300_000
 const here = import.meta.dirname
 const root = join(here, "../..")
 
-const run = (cwd, command, words, input) =>
-  execFileSync(command, words, { cwd, input, stdio: "pipe", maxBuffer: Infinity })
+const run = (cwd, command, words) =>
+  execFileSync(command, words, { cwd, stdio: "pipe", maxBuffer: Infinity })
 
-const build = (tree) => (run(tree, process.execPath, ["scripts/build.mjs"]), tree)
-
-export const ofWorkingTree = () => build(root)
+export const ofWorkingTree = () => (run(root, process.execPath, ["scripts/build.mjs"]), root)
 
 export const installPackages = () => {
   const [installed = 0, locked] = ["node_modules/.package-lock.json", "package-lock.json"]
@@ -23,17 +21,11 @@ export const installPackages = () => {
   if (installed < locked) run(here, "npm", ["ci"])
 }
 
-/** Builds a commit with the installed packages of the working tree, in a temporary folder. */
 export const ofCommit = (commit) => {
-  const tree = mkdtempSync(join(tmpdir(), "raftcache-harm-"))
-  process.on("exit", () => rmSync(tree, { recursive: true, force: true }))
-  run(tree, "tar", ["-x"], run(root, "git", ["archive", "--end-of-options", commit]))
-  symlinkSync(join(root, "node_modules"), join(tree, "node_modules"), "junction")
+  const api = `${commit}:src/testing/promise/ClusterApi.ts`
   // Up to 0.10.0, `simulate` cannot delay a chosen disk or link.
-  if (!readFileSync(join(tree, "src/testing/promise/ClusterApi.ts"), "utf8").includes("delay:")) {
-    run(tree, "git", ["apply", join(here, "delays.patch")])
-  }
-  return build(tree)
+  const canDelay = run(root, "git", ["show", "--end-of-options", api]).includes("delay:")
+  return Commits.built(commit, canDelay ? undefined : join(here, "delays.patch"))
 }
 
 /** Starts a process for a built tree. Returns a function that resolves to the figures of a run. */

@@ -43,8 +43,8 @@ const readArguments = () => {
 }
 
 /** The trees to run: the one to compare with, if any, and then the working tree. */
-const sidesOf = ({ commit, noise }) => {
-  const other = commit === undefined ? [] : [{ name: commit, tree: Trees.ofCommit(commit) }]
+const sidesOf = async ({ commit, noise }) => {
+  const other = commit === undefined ? [] : [{ name: commit, tree: await Trees.ofCommit(commit) }]
   const own = { name: "the working tree", tree: Trees.ofWorkingTree() }
   return [...noise ? [{ ...own, firstSeed: OTHER_SEED }] : other, own]
 }
@@ -115,7 +115,7 @@ const printDifferences = (measured) => {
 const main = async () => {
   const { rows, ...given } = readArguments()
   if (rows.some(({ program }) => PROGRAMS[program].prepare)) Trees.installPackages()
-  const sides = sidesOf(given)
+  const sides = await sidesOf(given)
   return (sides.length > 1 ? printDifferences : printTable)(await measureAll(rows, sides))
 }
 

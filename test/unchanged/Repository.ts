@@ -5,7 +5,10 @@ import { join } from "node:path"
 import { afterAll, afterEach, beforeAll, expect } from "vitest"
 import { runScript } from "../Script.js"
 
+const PROJECT = ["src", "package.json", "package-lock.json"]
+
 const TESTS = [
+  "Commits.mjs",
   "effect",
   "entrances",
   "Installed.ts",
@@ -41,7 +44,7 @@ export const useRepository = () => {
     const root = join(import.meta.dirname, "../..")
     git("init")
     git("commit", "--no-gpg-sign", "--allow-empty", "-m", "Nothing")
-    for (const path of ["src", "package.json", ...TESTS.map((name) => `test/${name}`)]) {
+    for (const path of [...PROJECT, ...TESTS.map((name) => `test/${name}`)]) {
       cpSync(join(root, path), join(cwd, path), { recursive: true })
     }
     git("add", ".", ":!test/unchanged/GeneratedRuns.ts")

@@ -6,13 +6,21 @@
  *   npm run unchanged -- COMMIT [--seeds 15] [--only PATTERN] [--accept-unexecuted]
  */
 import { build } from "esbuild"
-import { execFileSync } from "node:child_process"
 import { once } from "node:events"
-import { existsSync, mkdtempSync, realpathSync, rmSync } from "node:fs"
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync
+} from "node:fs"
 import { tmpdir } from "node:os"
 import { join, relative, sep } from "node:path"
 import { parseArgs } from "node:util"
 import { MessageChannel, Worker } from "node:worker_threads"
+import * as Commits from "../Commits.mjs"
 import { changedLines } from "./ChangedLines.mjs"
 import { unexecutedOf } from "./Coverage.mjs"
 
@@ -44,14 +52,18 @@ const readArguments = () => {
   return { accepts, commit: positionals[0], pattern: new RegExp(only), seeds: Number(seeds) }
 }
 
-/** Writes the files of a commit into `folder`. A separate index leaves the checkout untouched. */
-const checkOut = (commit) => {
-  const env = { ...process.env, GIT_INDEX_FILE: join(folder, "index") }
-  const git = (...words) => execFileSync("git", words, { cwd: root, env, stdio: "pipe" })
-  git("read-tree", "--end-of-options", commit)
-  git("checkout-index", "--all", `--prefix=${join(folder, "tree")}/`)
-  if (existsSync(join(folder, "tree", RUNS))) return join(folder, "tree")
-  throw new Error(`${commit} has no ${RUNS}, and its hashes omit replies. Choose a later commit`)
+/** Returns a folder with the files of a commit, and with its packages. */
+const checkOut = async (commit) => {
+  const tree = join(folder, "tree")
+  mkdirSync(tree)
+  await Commits.checkOut(commit, tree)
+  if (!existsSync(join(tree, RUNS))) {
+    throw new Error(`${commit} has no ${RUNS}, and its hashes omit replies. Choose a later commit`)
+  }
+  const [lock, own] = [tree, root].map((each) => readFileSync(join(each, "package-lock.json")))
+  if (!lock.equals(own)) await Commits.linkPackages(tree)
+  else symlinkSync(join(root, "node_modules"), join(tree, "node_modules"), "junction")
+  return tree
 }
 
 /** Makes the runs of the working tree use the sources and the loads of another tree. */
@@ -73,15 +85,14 @@ const withoutVitest = {
 }
 
 /**
- * Both trees use the installed packages of the working tree. A tree uses its own runs if it has
- * all kinds, because a refactoring may change the internals that the runs call.
+ * A tree uses its own runs if it has all kinds, because a refactoring may change the internals that
+ * the runs call.
  */
 const bundle = async (tree, outfile) => {
   const hasAllRuns = existsSync(join(tree, GENERATED_RUNS))
   await build({
     entryPoints: [join(hasAllRuns ? tree : root, RUNS)],
     plugins: hasAllRuns ? [withoutVitest] : [withoutVitest, sourcesOf(tree)],
-    nodePaths: [join(root, "node_modules")],
     outfile,
     bundle: true,
     platform: "node",
@@ -137,7 +148,7 @@ const listUnexecuted = async (before, after) => {
 }
 
 const compare = async ({ accepts, commit, pattern, seeds }) => {
-  const tree = checkOut(commit)
+  const tree = await checkOut(commit)
   const { added, removed } = changedLines(tree, root, folder)
   // Waits for both, so that no worker starts after a failure has ended the others.
   const [before, after] = (await Promise.allSettled([
