@@ -4,10 +4,11 @@
  * tests of these programs, so a program still runs after the working tree has deleted it with its
  * test.
  */
-import { execFileSync, spawnSync } from "node:child_process"
+import { spawnSync } from "node:child_process"
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import * as Commits from "../Commits.mjs"
 import { BROKEN } from "./Broken.mjs"
 import { problemsOf } from "./Verdict.mjs"
 
@@ -17,6 +18,7 @@ const TESTS = {
   "test/docs/Readme.slow.test.ts": ".",
   "test/process/Embedding.slow.test.ts": "README",
   "test/docs/Guides.medium.test.ts": ".",
+  "test/docs/EmbeddedMembers.medium.test.ts": ".",
   "test/process/Examples.slow.test.ts": "against a cluster",
   "test/libraries/BullMq.test.mjs": "in the example",
   "test/process/Service.slow.test.ts": ".",
@@ -27,13 +29,11 @@ const TESTS = {
 
 const root = join(import.meta.dirname, "../..")
 
-/** Returns a folder with the files of the commit, and the package of the working tree. */
-const checkOut = (commit) => {
+/** Returns a folder with the files of the commit, and the packages of the working tree. */
+const checkOut = async (commit) => {
   const tree = mkdtempSync(join(tmpdir(), "raftcache-released-"))
   process.on("exit", () => rmSync(tree, { recursive: true, force: true }))
-  const words = ["archive", "--end-of-options", commit]
-  const input = execFileSync("git", words, { cwd: root, maxBuffer: Infinity })
-  execFileSync("tar", ["-x"], { cwd: tree, input })
+  await Commits.checkOut(commit, tree)
   for (const path of ["node_modules", "test/libraries/node_modules"]) {
     symlinkSync(join(root, path), join(tree, path))
   }
@@ -64,7 +64,7 @@ const failuresOf = (tree, file, pattern) => {
 }
 
 if (process.argv.length !== 3) throw new Error("Usage: node test/applications/released.mjs COMMIT")
-const tree = checkOut(process.argv[2])
+const tree = await checkOut(process.argv[2])
 const failed = Object.entries(TESTS).flatMap(([file, pattern]) => failuresOf(tree, file, pattern))
 const problems = problemsOf(failed, BROKEN, readFileSync(join(root, "CHANGELOG.md"), "utf8"))
 for (const problem of problems) console.error(problem)

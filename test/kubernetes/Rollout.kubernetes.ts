@@ -1,5 +1,4 @@
 /** deploy/rollout.sh, and the recipes that use it. */
-import * as Path from "node:path"
 import { expect, it } from "vitest"
 import { VERSION } from "../../src/live/Version.js"
 import { recipesOf } from "../process/deploy/Recipes.js"
@@ -93,11 +92,12 @@ it("changes the password, but replaces no pod whose successor cannot start", asy
   await site.expectRefusal(SCRIPT, /run its action "start"/)
 })
 
-it("recovers and upgrades a cluster of 0.11.0, whose rescue.sh still works", async (context) => {
+it("recovers and upgrades the last release, whose rescue.sh still works", async (context) => {
   const site = await Site.make()
-  const release = Path.join(ReleasedProgram.build(context, "726266f5"), "../..")
-  site.kubelet.images.set("raftcache:0.11.0", release)
-  site.edit(IMAGE, "raftcache:0.11.0")
+  const { folder: release } = await ReleasedProgram.build(context)
+  const image = `raftcache:${ReleasedProgram.VERSION}`
+  site.kubelet.images.set(image, release)
+  site.edit(IMAGE, image)
   await site.install()
   const recoverWith = async (command: string) => {
     await site.loseData(0, 2)
@@ -107,7 +107,7 @@ it("recovers and upgrades a cluster of 0.11.0, whose rescue.sh still works", asy
   }
   await recoverWith(RECOVER)
 
-  site.edit("raftcache:0.11.0", IMAGE)
+  site.edit(image, IMAGE)
   const said = await site.run(`${rollOut} --namespace ${site.kubelet.namespace} --pause 1`)
   expect(said.match(/replaced|pausing/g)!.join(" ")).toBe(
     "replaced pausing replaced pausing replaced"

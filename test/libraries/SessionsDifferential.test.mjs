@@ -7,7 +7,6 @@ import express from "express"
 import expressSession from "express-session"
 import Fastify from "fastify"
 import { once } from "node:events"
-import { join } from "node:path"
 import { Passport } from "passport"
 import { Strategy } from "passport-local"
 import { SessionStore } from "raftcache/session"
@@ -259,9 +258,8 @@ it.each([1, 6])(
   }
 )
 
-it("an instance of 0.11.0 shares a session with one of this version", async (context) => {
-  const main = ReleasedProgram.build(context, "726266f5", "src/adapters/session/index.ts")
-  const released = await import(join(main, "../adapters/session/index.js"))
+it("an instance of the last release shares a session with one of this version", async (context) => {
+  const released = (await ReleasedProgram.build(context)).load("raftcache/session")
   const { cache } = await link()
   const stores = [new released.SessionStore(await cache()), new SessionStore(await cache())]
   for (const each of [stores, stores.toReversed()]) expect(await burst(each, 20)).toEqual([200, 20])

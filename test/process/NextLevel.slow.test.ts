@@ -1,5 +1,6 @@
 /** The mechanism of feature levels, with a build in which GETDEL is new at the next level. */
 import { afterEach, assert, it } from "@effect/vitest"
+import { buildSync } from "esbuild"
 import { cpSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { NEWEST } from "../../src/raft/FeatureLevel.js"
@@ -7,7 +8,8 @@ import { VERSION_MAX } from "../../src/wire/Handshake.js"
 import { edited } from "../mutants/Mutant.js"
 import type { Node } from "./Cluster.js"
 import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { bundle } from "./ReleasedProgram.js"
+
+const ROOT = join(import.meta.dirname, "../..")
 
 const NEXT = NEWEST + 1
 
@@ -25,13 +27,31 @@ const EDITS = [
 const buildNext = (): string => {
   const folder = temporaryFolder()
   for (const name of ["src", "package.json", "tsconfig.json"]) {
-    cpSync(join(import.meta.dirname, "../..", name), join(folder, name), { recursive: true })
+    cpSync(join(ROOT, name), join(folder, name), { recursive: true })
   }
   for (const [file, find, replace] of EDITS) {
     const edit = { id: file, title: "", source: "", file, find, replace }
     writeFileSync(join(folder, "src", file), edited(folder, edit))
   }
-  return bundle(folder)
+  // The whole build takes much longer.
+  buildSync({
+    absWorkingDir: folder,
+    nodePaths: [join(ROOT, "node_modules")],
+    entryPoints: ["src/main.ts"],
+    outdir: "dist",
+    bundle: true,
+    splitting: true,
+    platform: "node",
+    format: "esm",
+    target: "node26",
+    // For the CommonJS modules behind --http.
+    banner: {
+      js: `var require = process.getBuiltinModule("module").createRequire(import.meta.url);`
+    },
+    // The bundle lacks the trace page of the simulator, which only the whole build makes.
+    logLevel: "error"
+  })
+  return join(folder, "dist/main.js")
 }
 
 afterEach(cleanUp)

@@ -1,66 +1,23 @@
-/**
- * The program of an earlier commit, built from the history of this repository, for upgrade tests.
- */
-import { buildSync } from "esbuild"
-import { spawnSync } from "node:child_process"
-import { symlinkSync } from "node:fs"
+/** The last release, built from the history of this repository, for tests of upgrades. */
+import { createRequire } from "node:module"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import type { TestContext } from "vitest"
-import { temporaryFolder } from "./Cluster.js"
+import * as Commits from "../Commits.mjs"
 import { skip } from "./Tool.js"
 
-const ROOT = fileURLToPath(new URL("../..", import.meta.url))
-
-const run = (command: string, words: ReadonlyArray<string>, cwd: string): string | undefined => {
-  const { error, status, stderr } = spawnSync(command, words, { cwd, encoding: "utf8" })
-  return status === 0 ? undefined : `${command} ${words.join(" ")}: ${error?.message ?? stderr}`
-}
+const COMMIT = "9fb5ae20"
+export const VERSION = "0.12.0"
 
 /**
- * Returns a temporary folder with the files of the commit. A checkout without the commit skips the
- * test, except in CI: there nobody would notice.
+ * Returns the folder of the release, its command, and a function that loads one of its entry points
+ * for promises. A checkout without the commit skips the test, except in CI: there nobody would
+ * notice.
  */
-const checkOut = (context: TestContext, commit: string): string => {
-  const folder = temporaryFolder()
-  const archive = join(folder, "source.tar")
-  const why = run("git", ["archive", "--output", archive, commit], ROOT) ??
-    run("tar", ["-xf", archive], folder)
-  if (why !== undefined) {
-    const problem = `the release ${commit} cannot be built. Fetch the whole history. ${why}`
-    if (process.env["CI"]) throw new Error(problem)
-    return skip(context, problem)
+export const build = async (context: TestContext) => {
+  if (!process.env["CI"] && await Commits.find(COMMIT) === undefined) {
+    skip(context, `the release ${COMMIT} cannot be built. Fetch the whole history.`)
   }
-  return folder
+  const folder = await Commits.built(COMMIT)
+  const load: (name: string) => unknown = createRequire(join(folder, "package.json"))
+  return { folder, main: join(folder, "dist/main.js"), load }
 }
-
-/** Returns the path of the `main.js` that it makes of the sources in `folder`. */
-export const bundle = (folder: string, ...more: ReadonlyArray<string>): string => {
-  // These may not be the versions in its own lock file, but both programs of a test use them.
-  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"))
-  // Its own build also checks the types of all modules, which takes much longer.
-  buildSync({
-    absWorkingDir: folder,
-    entryPoints: ["src/main.ts", ...more],
-    outdir: "dist",
-    bundle: true,
-    splitting: true,
-    platform: "node",
-    format: "esm",
-    target: "node26",
-    // For the CommonJS modules behind --http.
-    banner: {
-      js: `var require = process.getBuiltinModule("module").createRequire(import.meta.url);`
-    },
-    // The bundle lacks the trace page of the simulator, which only its own build makes.
-    logLevel: "error"
-  })
-  return join(folder, "dist/main.js")
-}
-
-/** Returns the path of its `main.js`, in a temporary folder. `more` are further entry points. */
-export const build = (
-  context: TestContext,
-  commit: string,
-  ...more: ReadonlyArray<string>
-): string => bundle(checkOut(context, commit), ...more)

@@ -5,7 +5,6 @@ import { contentOf, someOfEachType } from "./Contents.js"
 import * as ReleasedProgram from "./ReleasedProgram.js"
 import { Load } from "./RollingLoad.js"
 
-const LAST_RELEASE = "726266f5"
 const A_WHILE = 30
 
 /** The test starts up to nine processes. */
@@ -17,7 +16,7 @@ it.for(["upgraded", "created"])(
   "a rollback under load loses nothing of a cluster that this version has %s",
   { timeout: LIMIT_MILLIS },
   async (origin, context) => {
-    const released = ReleasedProgram.build(context, LAST_RELEASE)
+    const { main: released } = await ReleasedProgram.build(context)
     const cluster = await Cluster.make()
     for (const node of cluster.nodes) node.script = origin === "upgraded" ? released : undefined
     await cluster.complete()
@@ -49,7 +48,10 @@ it.for(["upgraded", "created"])(
     await load.verify()
     for (const node of cluster.nodes) {
       const client = await node.connect()
-      assert.include(String(await client.send("INFO", "server")), "raftcache_version:0.11.0")
+      assert.include(
+        String(await client.send("INFO", "server")),
+        `raftcache_version:${ReleasedProgram.VERSION}`
+      )
       await client.send("SELECT", "1")
       assert.deepStrictEqual(await contentOf(client), written, node.id)
     }

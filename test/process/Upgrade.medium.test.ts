@@ -1,6 +1,5 @@
 /** A rolling upgrade under load, while clients of both versions share values of `cached`. */
 import { afterEach, assert, it } from "@effect/vitest"
-import { join } from "node:path"
 import type { TestContext } from "vitest"
 import { onTestFinished } from "vitest"
 import { connect } from "../../src/promise/index.js"
@@ -17,7 +16,7 @@ const A_WHILE = 30
 const LIMIT_MILLIS = 300_000
 
 const upgrade = async (context: TestContext): Promise<void> => {
-  const released = ReleasedProgram.build(context, "726266f5", "src/promise/index.ts")
+  const { load: loadOld, main: released } = await ReleasedProgram.build(context)
   const cluster = await Cluster.make()
   const [first, second, third] = cluster.nodes as [Node, Node, Node]
   for (const node of cluster.nodes) node.script = released
@@ -26,7 +25,7 @@ const upgrade = async (context: TestContext): Promise<void> => {
   await (await first.connect()).sendAll(someOfEachType(4))
 
   const at = `127.0.0.1:${first.redisPort}`
-  const old = await import(join(released, "../promise/index.js")) as { connect: typeof connect }
+  const old = loadOld("raftcache/promise") as { connect: typeof connect }
   let loads = 0
   const clientOf = async (open: typeof connect) => {
     const cache = await open({ at, requestTimeout: "1 minute", log: () => {} })

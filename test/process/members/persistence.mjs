@@ -22,7 +22,6 @@ const program = Effect.gen(function*() {
   const persisted = yield* (yield* Persistence.BackingPersistence).make("persisted")
   const queue = yield* PersistedQueue.make({ name: "jobs", schema: Schema.Number })
   const messages = yield* redis.subscribe("news")
-  // oxlint-disable-next-line import/namespace -- the test installs Effect 4 under this name
   const stop = yield* Effect.forkChild(redis.send("BLPOP", "stop", "0"))
   const add = store.modify("count", (text) => String(Number(text) + 1))
   const taken = []
