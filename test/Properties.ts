@@ -15,7 +15,7 @@ export const itHolds = <Values extends [unknown, ...Array<unknown>]>(
     ...arbitraries,
     (...all) => check(all.slice(0, -1) as Values)
   )
-  it(`${name}`, own, () => fc.assert(property, fastCheck))
+  it(`${name}`, own, async () => await fc.assert(property, fastCheck))
 }
 
 /** The smallest value that was found for which `holds` is false. */
@@ -30,8 +30,10 @@ export const counterexampleOf = async <A>(
     last = value
     return false
   })
-  await fc.assert(property, parameters).catch((error: unknown) => {
+  try {
+    await fc.assert(property, parameters)
+  } catch (error) {
     if (last === undefined) throw error
-  })
+  }
   return last
 }

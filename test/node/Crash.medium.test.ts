@@ -95,8 +95,8 @@ const live = (
 }
 
 describe("the write-ahead log", () => {
-  it("recovers the state after the last completed call or a later one, after any crash", () =>
-    fc.assert(
+  it("recovers the state after the last completed call or a later one, after any crash", async () => {
+    await fc.assert(
       fc.property(fc.array(life, { minLength: 1, maxLength: 6 }), async (lives) => {
         await turn()
         const disk = MemoryDisk.make()
@@ -120,5 +120,6 @@ describe("the write-ahead log", () => {
         assert.deepStrictEqual(starts, [...new Set(starts)].sort((one, other) => one - other))
       }),
       { numRuns: runs(300) }
-    ))
+    )
+  })
 })

@@ -93,6 +93,6 @@ describe("a client with a cache", () => {
         for (const { raw } of [...all, asker]) raw.socket.destroy()
       }
       const property = fc.property(life, ({ modes, steps }) => live(modes, steps))
-      yield* Effect.promise(() => fc.assert(property, { numRuns: RUNS, seed: 1 }))
+      yield* Effect.promise(async () => await fc.assert(property, { numRuns: RUNS, seed: 1 }))
     }))
 })
