@@ -35,7 +35,7 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
       "undefined) return false"
     ],
     ["delete always returns true", "random calls 1", KEYS, DELETED, "true"],
-    ["delete always returns true", "calls with Effect 4", KEYS, DELETED, "true"],
+    ["delete always returns true", "calls with Effect", KEYS, DELETED, "true"],
     [
       "HELLO has another reply",
       "conversations 1",
