@@ -30,6 +30,7 @@ import { join } from "node:path"
 import { toCommonJs } from "./chunks.mjs"
 import { keepOnly } from "./declarations.mjs"
 import { effectModules } from "./effect-modules.mjs"
+import { addCheck, lateCluster, NEW_MODULES } from "./effect-version.mjs"
 import { fingerprintOf } from "./fingerprint.mjs"
 import { noticesOf } from "./notices.mjs"
 import { pageBundle } from "./page.mjs"
@@ -166,7 +167,7 @@ const bundleForPromises = async () => {
     // With the hash, a process whose package is replaced cannot load a chunk of another version.
     chunkNames: "promise-[hash]",
     entryPoints,
-    plugins: [ownGlobals, effectModules]
+    plugins: [ownGlobals, effectModules()]
   })
   await toCommonJs(outputs, Object.keys(entryPoints), {
     ...common,
@@ -190,7 +191,7 @@ const bundle = async () => {
     splitting: true,
     entryPoints: { "main": "main.js", "bundle/SimWorker": "cli/sim/SimWorker.js" },
     banner: { js: "#!/usr/bin/env node" },
-    plugins: [effectModules]
+    plugins: [effectModules()]
   })
   await build({
     ...modules,
@@ -200,8 +201,9 @@ const bundle = async () => {
       !/^(promise|testing\/promise)\//.test(module) && !takesCache(module)
     ),
     external: ["effect", "esbuild"],
-    plugins: [effectModules]
+    plugins: [lateCluster, effectModules(NEW_MODULES)]
   })
+  addCheck(join(aside, "bundle"), ["index.js", "testing.js", "cluster.js", "sim.js"])
   await bundleForPromises()
   await build({
     ...common,

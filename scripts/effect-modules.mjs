@@ -4,14 +4,18 @@
  */
 import { readFileSync } from "node:fs"
 
-const importOf = (item) => {
+const importOf = (item, fromIndex) => {
   const [name, local = name] = item.trim().split(" as ")
+  if (fromIndex.has(name)) {
+    return `import * as index${local} from "effect"; const ${local} = index${local}.${name};`
+  }
   return /^[a-z]/.test(name)
     ? `import { ${name} as ${local} } from "effect/Function";`
     : `import * as ${local} from "effect/${name}";`
 }
 
-export const effectModules = {
+/** `fromIndex` has the names of the exceptions. */
+export const effectModules = (fromIndex = new Set()) => ({
   name: "effect-modules",
   setup: ({ initialOptions: { absWorkingDir }, onLoad }) =>
     onLoad(
@@ -20,8 +24,11 @@ export const effectModules = {
         !path.startsWith(absWorkingDir) ? undefined : {
           contents: readFileSync(path, "utf8").replace(
             /^import \{([^}]*)\} from "effect";/gm,
-            (_, items) => items.split(",").filter((item) => item.trim()).map(importOf).join("")
+            (_, items) =>
+              items.split(",").filter((item) => item.trim()).map((item) =>
+                importOf(item, fromIndex)
+              ).join("")
           )
         }
     )
-}
+})

@@ -2,8 +2,8 @@
  * Installs the package as its users do, and runs its main job there: `npm run test:install`.
  *
  * Each installation begins with an empty folder. A package that is packed here is installed beside
- * Effect and without it, where npm must not print a warning, and also runs on Bun and on
- * Deno. The examples of the manual are installed from Git, by the lines above them.
+ * new and old versions of Effect and without it, where npm must not print a warning, and also runs
+ * on Bun and on Deno. The examples of the manual are installed from Git, by the lines above them.
  * publint, @arethetypeswrong/cli and TypeScript 5 check how other tools resolve the package.
  * webpack, esbuild, Rollup and Jest must cope with a node that is loaded late.
  * `--short` only installs the archive without Effect, for which npm fetches nothing.
@@ -33,19 +33,38 @@ const npm = async (folder, ...words) => {
   return { stderr, stdout }
 }
 
-/** What an application beside this version of Effect can import, and a program that does it. */
-const programs = {
-  "effect@4": `
-    import { Effect } from "effect"
-    import { RaftCache } from "raftcache"
-    const program = Effect.gen(function*() {
-      const cache = yield* RaftCache.RaftCache
-      yield* cache.set("greeting", "hello")
-      return yield* cache.get("greeting")
-    })
-    const { value } = await Effect.runPromise(Effect.provide(program, RaftCache.layerMemory))
-    console.log(value)`
-}
+const withEffect = `
+  import { Effect } from "effect"
+  import { RaftCache } from "raftcache"
+  const program = Effect.gen(function*() {
+    const cache = yield* RaftCache.RaftCache
+    yield* cache.set("greeting", "hello")
+    return yield* cache.get("greeting")
+  })
+  const { value } = await Effect.runPromise(Effect.provide(program, RaftCache.layerMemory))
+  console.log(value)`
+
+/** The entry points that run on the application's Effect. */
+const FOR_EFFECT = ["raftcache", "raftcache/testing", "raftcache/cluster", "raftcache/sim"]
+
+/** Imports each of them, and builds a layer of the one that loads its modules late. */
+const withAll = `
+  ${FOR_EFFECT.map((name) => `import "${name}"`).join("\n")}
+  import { Layer } from "effect"
+  import { RunnerStorage } from "effect/cluster"
+  import { layerRunnerStorage } from "raftcache/cluster"
+  ${withEffect}
+  const storage = Layer.provide(layerRunnerStorage({ prefix: "a:" }), RaftCache.layerMemory)
+  const runners = RunnerStorage.RunnerStorage.use((it) => it.getRunners)
+  console.log((await Effect.runPromise(Effect.provide(runners, storage))).length, "runners")`
+
+const WORKS_WITH_ALL = /^hello$[^]*^0 runners$/m
+
+/** The oldest version that they accept, and the newest. */
+const EFFECTS = ["effect@4.2.0", "effect@latest"]
+
+/** Only `raftcache/promise` works beside these. */
+const OLD_EFFECTS = ["effect@3.22.0", "effect@3", "effect@4.0", "effect@4.1"]
 
 /** Without Effect, and with `require`. */
 const plain = `
@@ -101,13 +120,42 @@ const useCommand = (folder) =>
     await client.close()
   })
 
+const expectRefusal = async (folder, [command, ...flags]) => {
+  const { version } = JSON.parse(readFileSync(join(folder, "node_modules/effect/package.json")))
+  const message = `needs Effect 4.2 or later, but this application has version ${version}\\. ` +
+    ".*raftcache/promise.*raftcache 0.12.0"
+  for (const name of FOR_EFFECT) {
+    writeFileSync(join(folder, "old.mjs"), `import "${name}"`)
+    writeFileSync(join(folder, "old.cjs"), `require("${name}")`)
+    for (const file of ["old.mjs", "old.cjs"]) {
+      await assert.rejects(execute(command, [...flags, file], optionsIn(folder)), {
+        stderr: new RegExp(message)
+      })
+    }
+  }
+}
+
+/** Other runtimes must write only into `folder`, and ask no server. */
+const optionsIn = (folder) => {
+  const quiet = { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1", NO_COLOR: "1" }
+  const caches = { DENO_DIR: join(folder, "cache"), BUN_RUNTIME_TRANSPILER_CACHE_PATH: "0" }
+  return { cwd: folder, env: { ...process.env, ...quiet, ...caches }, timeout: 120_000 }
+}
+
 const useLibrary = async (folder, effect) => {
-  const script = join(folder, effect === undefined ? "app.cjs" : "app.mjs")
-  writeFileSync(script, effect === undefined ? plain : programs[effect])
-  const { stderr, stdout } = await execute(process.execPath, [script])
-  // Effect prints the log of the node, too.
-  assert.match(stdout, /^hello$/m)
-  assert.equal(stderr, "")
+  const output = async (file, code) => {
+    writeFileSync(join(folder, file), code)
+    const { stderr, stdout } = await execute(process.execPath, [file], { cwd: folder })
+    assert.equal(stderr, "")
+    return stdout
+  }
+  assert.equal(await output("app.cjs", plain), "hello\n")
+  if (OLD_EFFECTS.includes(effect)) await expectRefusal(folder, [process.execPath])
+  if (EFFECTS.includes(effect)) {
+    // Effect prints the log of the node, too.
+    assert.match(await output("app.mjs", withAll), WORKS_WITH_ALL)
+    await output("all.cjs", FOR_EFFECT.map((name) => `require("${name}")`).join("\n"))
+  }
 }
 
 const check = async (parent, source, effect) => {
@@ -143,13 +191,13 @@ const runTest = async (folder, code) => {
   await execute("npx", ["--no", "vitest", "run"], { cwd: folder })
 }
 
-/** npm must choose Effect 4. */
+/** npm must not fall back to an old Effect, which the range of the peer allows. */
 const checkDefaults = async (parent, source) => {
   const folder = mkdtempSync(join(parent, "defaults-"))
   writeFileSync(join(folder, "package.json"), "{}")
   await npm(folder, "install", "--package-lock-only", "effect", "@effect/platform-node", source)
   const { packages } = JSON.parse(readFileSync(join(folder, "package-lock.json"), "utf8"))
-  assert.match(packages["node_modules/effect"].version, /^4\./)
+  assert.match(packages["node_modules/effect"].version, /^4\.(?![01]\.)/)
   console.log("the archive, beside the newest effect and @effect/platform-node: resolved")
 }
 
@@ -208,10 +256,14 @@ const checkLoaders = async (parent, archive) => {
     "--format=esm",
     "--outfile=app.mjs"
   )
+  await npm(cwd, "install", EFFECTS.at(-1))
+  writeFileSync(join(cwd, "all.mjs"), withAll)
+  await run("webpack", "./all.mjs", "--target=node", "--mode=production", "--output-path=webpack")
+  await run("esbuild", "all.mjs", "--bundle", "--platform=node", "--format=esm", "--outfile=es.mjs")
   rmSync(join(cwd, "node_modules"), { recursive: true })
-  for (const bundle of ["dist/main.js", "app.mjs"]) {
-    assert.equal((await execute(process.execPath, [bundle], { cwd })).stdout, "hello\n")
-  }
+  const output = async (bundle) => (await execute(process.execPath, [bundle], { cwd })).stdout
+  for (const bundle of ["dist/main.js", "app.mjs"]) assert.equal(await output(bundle), "hello\n")
+  for (const each of ["webpack/main.js", "es.mjs"]) assert.match(await output(each), WORKS_WITH_ALL)
   console.log("the archive: opens a node under Jest, and in bundles of webpack and esbuild")
 }
 
@@ -227,7 +279,7 @@ const checkRollup = async (parent, archive, effect) => {
   const cwd = mkdtempSync(join(parent, "rollup-"))
   writeFileSync(join(cwd, "package.json"), `{ "type": "module" }`)
   await npm(cwd, "install", archive, ...ROLLUP, ...(effect ? [effect] : []))
-  const program = programs[effect] ?? readFileSync(join(import.meta.dirname, "bundled.mjs"))
+  const program = effect ? withEffect : readFileSync(join(import.meta.dirname, "bundled.mjs"))
   writeFileSync(join(cwd, "app.mjs"), program)
   const flags = ["--dir=dist", "--plugin=node-resolve", "--plugin=commonjs", "--silent"]
   await execute(join(cwd, "node_modules/.bin/rollup"), ["app.mjs", ...flags], { cwd })
@@ -319,17 +371,21 @@ const checkRuntimes = async (parent, source) => {
   writeFileSync(join(folder, "package.json"), "{}")
   await npm(folder, "install", source, ...Object.keys(RUNTIMES))
   copyFileSync(join(import.meta.dirname, "runtime.mjs"), join(folder, "runtime.mjs"))
-  const quiet = { DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1", NO_COLOR: "1" }
-  const caches = { DENO_DIR: join(folder, "cache"), BUN_RUNTIME_TRANSPILER_CACHE_PATH: "0" }
-  const options = { cwd: folder, env: { ...process.env, ...quiet, ...caches }, timeout: 120_000 }
-  for (const [version, [name, ...flags]] of Object.entries(RUNTIMES)) {
+  const commands = Object.values(RUNTIMES)
+    .map(([name, ...flags]) => [join(folder, "node_modules/.bin", name), ...flags])
+  const output = async ([command, ...flags], ...words) =>
+    (await execute(command, [...flags, ...words], optionsIn(folder))).stdout
+  for (const [at, command] of commands.entries()) {
     const ports = []
     while (ports.length < 6) ports.push(await freePort())
-    const words = [...flags, "runtime.mjs", join(folder, name), ...ports]
-    const { stdout } = await execute(join(folder, "node_modules/.bin", name), words, options)
-    assert.equal(stdout, "works\n")
-    console.log(`${version}: opens a cluster, and connects to it`)
+    assert.equal(await output(command, "runtime.mjs", `data-${at}`, ...ports), "works\n")
   }
+  await npm(folder, "install", OLD_EFFECTS[0])
+  for (const command of commands) await expectRefusal(folder, command)
+  await npm(folder, "install", EFFECTS.at(-1))
+  writeFileSync(join(folder, "app.mjs"), withAll)
+  for (const command of commands) assert.match(await output(command, "app.mjs"), WORKS_WITH_ALL)
+  console.log(`${Object.keys(RUNTIMES).join(" and ")}: open a cluster, connect, and run Effect`)
 }
 
 const { short } = parseArgs({ options: { short: { type: "boolean" } } }).values
@@ -340,12 +396,10 @@ try {
   const archive = join(parent, filename)
   await check(parent, archive, undefined)
   if (!short) {
-    for (const effect of Object.keys(programs)) await check(parent, archive, effect)
+    for (const effect of [...EFFECTS, ...OLD_EFFECTS]) await check(parent, archive, effect)
     await checkTypes(parent, archive)
     await checkLoaders(parent, archive)
-    for (const effect of [undefined, ...Object.keys(programs)]) {
-      await checkRollup(parent, archive, effect)
-    }
+    for (const effect of [undefined, EFFECTS.at(-1)]) await checkRollup(parent, archive, effect)
     await checkDefaults(parent, archive)
     await checkManual(parent)
     await checkRuntimes(parent, archive)
