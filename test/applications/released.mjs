@@ -14,7 +14,7 @@ import { problemsOf } from "./Verdict.mjs"
 
 /** The test files, each with a pattern for those of its tests that run a program of the manual. */
 const TESTS = {
-  "test/docs/FirstSteps.medium.test.ts": "in bash README.md waits",
+  "test/docs/FirstSteps.medium.test.ts": "in bash > README.md > waits",
   "test/docs/Readme.slow.test.ts": ".",
   "test/process/Embedding.slow.test.ts": "README",
   "test/docs/Guides.medium.test.ts": ".",
@@ -37,7 +37,8 @@ const checkOut = async (commit) => {
   for (const path of ["node_modules", "test/libraries/node_modules"]) {
     symlinkSync(join(root, path), join(tree, path))
   }
-  for (const path of ["package.json", "dist"]) {
+  // The setup of the tests depends on the versions of Vitest and fast-check.
+  for (const path of ["package.json", "dist", "test/setup.ts"]) {
     cpSync(join(root, path), join(tree, path), { recursive: true })
   }
   // A test file that the release lacks comes from the working tree.
