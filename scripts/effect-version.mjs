@@ -17,7 +17,8 @@ export const NEW_MODULES = new Set([
   "Result",
   "SchemaIssue",
   "SchemaTransformation",
-  "Semaphore"
+  "Semaphore",
+  "Version"
 ])
 
 const CHECK = "effect-check.js"
