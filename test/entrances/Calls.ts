@@ -291,7 +291,7 @@ export interface Entrance {
   readonly wait: (millis: number) => Promise<void>
 }
 
-/** A duration of either version of Effect. */
+/** The functions of Effect for durations. */
 interface Durations {
   readonly isDuration: (given: unknown) => boolean
   readonly toMillis: (duration: never) => number

@@ -1,6 +1,6 @@
 /**
  * Whatever is begun ends: when the node is closed, when it stops by itself, and when the caller
- * gives up. The same specification runs on all three APIs. Each gives its functions the form of
+ * gives up. The same specification runs on both APIs. Each gives its functions the form of
  * promises, in which an abort stands for an interruption.
  */
 import { Effect } from "effect"
