@@ -8,6 +8,10 @@ import type * as RaftCache from "../../cache/Api.js"
 import * as Listing from "./Listing.js"
 import type { Request, Unprocessed } from "./StoredRequest.js"
 import * as StoredRequest from "./StoredRequest.js"
+import { CLOCK } from "./WorkflowRetention.js"
+
+/** How long a message that was read is not returned again. Effect's storages use the same time. */
+const CLAIM_MILLIS = 600_000
 
 /** How far a read looks ahead. Requests that are due later are looked at once in this time. */
 const LOOK_AHEAD_MILLIS = 10_000
@@ -19,7 +23,17 @@ const shardOf = ({ envelope: { address: { shardId } } }: Request): string =>
 const byAge = ({ envelope: one }: Request, { envelope: other }: Request): number =>
   one.requestId.length - other.requestId.length || (one.requestId < other.requestId ? -1 : 1)
 
-/** The requests that have no result yet. */
+export interface Selection {
+  readonly shards: ReadonlyArray<string>
+  /** Leaves out the messages to all other entities (`StoredRequest.entityOf`). */
+  readonly entities?: ReadonlySet<string> | undefined
+  readonly limit?: number | undefined
+}
+
+/**
+ * The requests that have no result yet, and the claims on their messages. Only the runner that has
+ * locked a shard reads its messages, so the claims need not be in the cache.
+ */
 class Unfinished implements Listing.Copy<Request> {
   /** The requests that are due by `#horizonMillis`, by shard and id. */
   readonly #near = new Map<string, Map<string, Request>>()
@@ -27,11 +41,20 @@ class Unfinished implements Listing.Copy<Request> {
   readonly #far = new Map<string, Request>()
   /** The shard of each request in `#near`. */
   readonly #shards = new Map<string, string>()
+  /** By request and message, when the message was last read. */
+  readonly #claims = new Map<string, Map<string, number>>()
   #horizonMillis = 0
 
   set(id: string, request: Request): void {
+    const claims = this.#claims.get(id)
     this.delete(id)
     if (StoredRequest.isFinished(request)) return
+    // Each write ends the claim on the request itself. Another process may have deleted its result,
+    // and the changes need not show that it had one.
+    const kept = [...claims ?? []].filter(([claimed]) =>
+      request.more.some((message) => StoredRequest.idOf(message) === claimed)
+    )
+    if (kept.length > 0) this.#claims.set(id, new Map(kept))
     if (this.#isFar(request)) return void this.#far.set(id, request)
     const shard = shardOf(request)
     this.#shards.set(id, shard)
@@ -43,22 +66,47 @@ class Unfinished implements Listing.Copy<Request> {
     if (shard !== undefined) this.#near.get(shard)?.delete(id)
     this.#shards.delete(id)
     this.#far.delete(id)
+    this.#claims.delete(id)
   }
 
   clear(): void {
-    for (const map of [this.#near, this.#far, this.#shards]) map.clear()
+    for (const map of [this.#near, this.#far, this.#shards, this.#claims]) map.clear()
   }
 
-  /** The requests to these shards that are due at `now`, oldest first. */
-  due(shards: ReadonlyArray<string>, now: number): ReadonlyArray<Request> {
+  /** Returns the oldest messages that are due at `now` and have no claim, and claims them. */
+  claim({ entities, limit, shards }: Selection, now: number): Array<Unprocessed> {
     if (now > this.#horizonMillis) {
       this.#horizonMillis = now + LOOK_AHEAD_MILLIS
       for (const [id, request] of this.#far) if (!this.#isFar(request)) this.set(id, request)
     }
+    const isFree = ({ envelope }: Unprocessed): boolean =>
+      (this.#claims.get(envelope.requestId)?.get(StoredRequest.idOf(envelope)) ?? -Infinity) <=
+        now - CLAIM_MILLIS
+    const found = this.#select(shards, entities).sort(byAge).values()
+      .flatMap((request) => StoredRequest.unprocessed(request, now).filter(isFree))
+      .take(limit ?? Infinity)
+      .toArray()
+    for (const { envelope } of found) {
+      const claims = this.#claims.get(envelope.requestId) ?? new Map<string, number>()
+      this.#claims.set(envelope.requestId, claims.set(StoredRequest.idOf(envelope), now))
+    }
+    return found
+  }
+
+  release({ entities, shards }: Selection): void {
+    for (const { envelope } of this.#select(shards, entities)) {
+      this.#claims.delete(envelope.requestId)
+    }
+  }
+
+  releaseRequest(id: string): void {
+    this.#claims.get(id)?.delete(id)
+  }
+
+  #select(shards: Selection["shards"], entities: Selection["entities"]): Array<Request> {
     return [...new Set(shards)]
       .flatMap((shard) => [...this.#near.get(shard)?.values() ?? []])
-      .filter(({ deliverAt }) => (deliverAt ?? 0) <= now)
-      .sort(byAge)
+      .filter(({ envelope }) => entities?.has(StoredRequest.entityOf(envelope.address)) ?? true)
   }
 
   #isFar({ deliverAt }: Request): boolean {
@@ -66,16 +114,20 @@ class Unfinished implements Listing.Copy<Request> {
   }
 }
 
-/** The tag of the requests by which a workflow learns who waits for it. */
-export const PARENT = "parent"
+/**
+ * Whether `Inbox.idsFor` knows such requests. A workflow asks for its parents whenever it ends, and
+ * deletes its clocks when it is interrupted. An index of all requests would take too much memory.
+ */
+export const isIndexed = (entityType: string, tag: string | undefined): boolean =>
+  tag === "parent" || entityType === CLOCK
 
-/** The ids of those requests, by entity. A workflow asks for them whenever it ends. */
-class Parents implements Listing.Copy<Request> {
+/** The ids of the indexed requests, by entity. */
+class Index implements Listing.Copy<Request> {
   readonly #ids = new Map<string, Set<string>>()
   readonly #entities = new Map<string, string>()
 
   set(id: string, { envelope }: Request): void {
-    if (envelope.tag !== PARENT) return
+    if (!isIndexed(envelope.address.entityType, envelope.tag)) return
     const entity = StoredRequest.entityOf(envelope.address)
     this.#entities.set(id, entity)
     this.#ids.set(entity, (this.#ids.get(entity) ?? new Set<string>()).add(id))
@@ -100,47 +152,28 @@ class Parents implements Listing.Copy<Request> {
 }
 
 export interface Inbox {
-  /**
-   * Returns a request again and again until it is processed: Effect Cluster skips requests that are
-   * in progress. Returns any other kind of message, such as an interruption, only once.
-   * So a read has no limit: the requests in progress would keep all later ones out.
-   */
-  readonly read: (
-    shards: ReadonlyArray<string>,
-    now: number,
-    /** Leaves out the messages to all other entities (`StoredRequest.entityOf`). */
-    entities?: ReadonlySet<string>
-  ) => Listing.Request<Array<Unprocessed>>
-  /** The ids of the requests to an entity that have the tag `PARENT`. */
-  readonly parentsOf: (entity: string) => Listing.Request<Array<string>>
-  /** Lets `read` return all messages again, for a process that has locked further shards. */
-  readonly reset: Effect.Effect<void>
+  /** Returns unprocessed messages, oldest first, and claims them, so that later reads skip them. */
+  readonly read: (selection: Selection, now: number) => Listing.Request<Array<Unprocessed>>
+  /** Ends the claims on all selected messages. */
+  readonly release: (selection: Selection) => Effect.Effect<void>
+  /** Ends the claims on these requests, but not on their interruptions and confirmations. */
+  readonly releaseRequests: (ids: ReadonlyArray<string>) => Effect.Effect<void>
+  /** The ids of the requests to an entity for which `isIndexed` holds. */
+  readonly idsFor: (entity: string) => Listing.Request<Array<string>>
 }
 
 export const make = (requests: RaftCache.Collection<Request>): Inbox => {
-  const [unfinished, parents] = [new Unfinished(), new Parents()]
-  const both = [unfinished, parents]
-  const { update } = Listing.follow(requests, {
+  const [unfinished, index] = [new Unfinished(), new Index()]
+  const both = [unfinished, index]
+  const update = Listing.follow(requests, {
     set: (id, request) => both.forEach((copy) => copy.set(id, request)),
     delete: (id) => both.forEach((copy) => copy.delete(id)),
     clear: () => both.forEach((copy) => copy.clear())
   })
-  let delivered = new Set<string>()
   return {
-    read: (shards, now, entities) =>
-      Effect.map(update, () => {
-        const before = delivered
-        delivered = new Set(entities && before)
-        const isNew = ({ envelope }: Unprocessed): boolean => {
-          if (envelope._tag === "Request") return true
-          delivered.add(envelope.id)
-          return !before.has(envelope.id)
-        }
-        return unfinished.due(shards, now)
-          .filter(({ envelope }) => entities?.has(StoredRequest.entityOf(envelope.address)) ?? true)
-          .flatMap((request) => StoredRequest.unprocessed(request, now).filter(isNew))
-      }),
-    parentsOf: (entity) => Effect.map(update, () => parents.of(entity)),
-    reset: Effect.sync(() => delivered.clear())
+    read: (selection, now) => Effect.map(update, () => unfinished.claim(selection, now)),
+    release: (selection) => Effect.sync(() => unfinished.release(selection)),
+    releaseRequests: (ids) => Effect.sync(() => ids.forEach((id) => unfinished.releaseRequest(id))),
+    idsFor: (entity) => Effect.map(update, () => index.of(entity))
   }
 }

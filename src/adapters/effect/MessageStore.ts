@@ -9,6 +9,7 @@ import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/Api.js"
 import * as MessageInbox from "./MessageInbox.js"
 import * as Options from "./Options.js"
+import * as PrefixMark from "./PrefixMark.js"
 import type { Message, Request, Table } from "./StoredRequest.js"
 import * as StoredRequest from "./StoredRequest.js"
 import * as WorkflowRetention from "./WorkflowRetention.js"
@@ -20,10 +21,27 @@ export interface MessageStoreOptions {
   /**
    * How long a request is kept after its last reply. During this time, a new request with the same
    * primary key gets that reply. For the requests of a durable workflow, the time begins when the
-   * workflow has ended. Default: 1 day, and forever for workflows.
+   * workflow and all workflows that have called it have ended. Default: 1 day, and forever for
+   * workflows.
    */
   readonly keepFinished?: Duration.Input | undefined
 }
+
+/** How many requests are deleted at once. */
+const CONCURRENCY = 64
+
+const NO_TRANSACTIONS = "layerMessageStorage of raftcache refuses a request or an activity with " +
+  "ClusterSchema.WithTransaction, because it cannot undo the writes of a handler. Remove the " +
+  "annotation and make the handler idempotent, or use SqlMessageStorage"
+
+/** Effect Cluster tries a refused reply or activity again and again, and logs nothing. */
+const reportTooLarge = (error: RaftCache.WriteError | RaftCache.Undecodable) =>
+  error._tag === "Invalid" && error.reason === "TooLarge"
+    ? Effect.logError(
+      `Could not store a message of Effect Cluster: ${error.message}. A request and its replies ` +
+        "are one value, so keep large data elsewhere, and send its key"
+    )
+    : Effect.void
 
 const save = (table: Table, request: Request) =>
   RaftCache.transaction((tx) =>
@@ -33,6 +51,8 @@ const save = (table: Table, request: Request) =>
         ? table.requests.in(tx).get(requestId)
         : StoredRequest.find(table, tx, table.idKey(primaryKey))
       if (Option.isSome(known)) {
+        const called = WorkflowRetention.withCaller(known.value, request)
+        if (called !== known.value) StoredRequest.write(table, tx, called, Infinity)
         return MessageStorage.SaveResultEncoded.Duplicate({
           originalId: Snowflake.Snowflake(known.value.envelope.requestId),
           lastReceivedReply: Option.fromNullishOr(known.value.replies.at(-1))
@@ -52,34 +72,54 @@ const change =
         const found = yield* table.requests.in(tx).get(id)
         if (Option.isNone(found)) return
         const changed = yield* change(found.value)
+        if (changed === found.value) return
         const expires = StoredRequest.isFinished(changed) &&
           !WorkflowRetention.isOfWorkflow(changed)
         StoredRequest.write(table, tx, changed, expires ? keepMillis : Infinity)
       })
     )
 
-/** Reads every key of the cache to find these requests. */
-const scan = ({ requests }: Table, isWanted: (request: Request) => boolean) =>
-  Stream.filter(Stream.map(requests.entries(), ([, request]) => request), isWanted)
+type Requests = Stream.Stream<
+  Request,
+  RaftCache.ReadError | RaftCache.Undecodable,
+  RaftCache.RaftCache
+>
+
+/** Reads every key of the cache. */
+const scan = ({ requests }: Table): Requests =>
+  Stream.map(requests.entries(), ([, request]) => request)
+
+const getAll = ({ requests }: Table, ids: ReadonlyArray<unknown>) =>
+  Effect.map(requests.getMany(ids.map(String)), (found) => found.flatMap(Option.toArray))
 
 /** Deletes at most `limit` requests that are still wanted by then, and returns their number. */
-const remove = (table: Table, isWanted: (request: Request) => boolean, limit = Infinity) =>
-  scan(table, isWanted).pipe(
+const remove = (
+  table: Table,
+  candidates: Requests,
+  isWanted: (request: Request) => boolean,
+  limit = Infinity
+) =>
+  candidates.pipe(
+    Stream.filter(isWanted),
     Stream.take(limit),
-    Stream.filterEffect(({ envelope: { requestId }, primaryKey }) =>
+    Stream.mapEffect(({ envelope: { requestId }, primaryKey }) =>
       RaftCache.transaction((tx) =>
         Result.map(table.requests.in(tx).get(requestId), (found) => {
-          if (!Option.exists(found, isWanted)) return false
+          if (!Option.exists(found, isWanted)) return 0
           table.requests.in(tx).delete(requestId)
           if (primaryKey !== null) tx.delete(table.idKey(primaryKey))
-          return true
+          return 1
         })
-      )
-    ),
-    Stream.runCount
+      ), { concurrency: CONCURRENCY }),
+    Stream.runSum
   )
 
-const isTo = (address: Omit<Message["address"], "shardId">) => ({ envelope }: Request): boolean =>
+type Entity = Omit<Message["address"], "shardId">
+
+const entitiesOf = (addresses: ReadonlyArray<Entity>) =>
+  new Set(addresses.map(StoredRequest.entityOf))
+
+const isTo = (address: Entity) => ({ envelope }: Request): boolean =>
   envelope.address.entityId === address.entityId &&
   envelope.address.entityType === address.entityType
 
@@ -95,18 +135,25 @@ export const makeEncoded = (
     const table = StoredRequest.tableOf(prefix)
     const inbox = MessageInbox.make(table.requests)
     const update = change(table, Duration.toMillis(Duration.fromInputUnsafe(keepFinished)))
-    const run = <A, E>(request: Effect.Effect<A, E, RaftCache.RaftCache>) =>
+    const run = <A>(
+      request: Effect.Effect<A, RaftCache.WriteError | RaftCache.Undecodable, RaftCache.RaftCache>
+    ) =>
       request.pipe(
+        Effect.tapError(reportTooLarge),
         // A stale read could miss a request, and the reply to it would then be dropped.
         RaftCache.withRequestOptions({ reads: "linearizable" }),
         Effect.provideService(RaftCache.RaftCache, cache),
         PersistenceError.refail
       )
     const fromEach = <A>(ids: ReadonlyArray<unknown>, of: (found: Request) => ReadonlyArray<A>) =>
-      run(Effect.map(
-        table.requests.getMany(ids.map(String)),
-        (found) => found.flatMap(Option.toArray).flatMap(of)
-      ))
+      run(Effect.map(getAll(table, ids), (found) => found.flatMap(of)))
+    /** Includes all requests to the entity, or all with this tag. */
+    const candidates = (entity: Entity, tag?: string): Requests =>
+      MessageInbox.isIndexed(entity.entityType, tag)
+        ? Stream.fromIterableEffect(
+          Effect.flatMap(inbox.idsFor(StoredRequest.entityOf(entity)), (ids) => getAll(table, ids))
+        )
+        : scan(table)
     return {
       saveEnvelope: ({ deliverAt, envelope, primaryKey }) =>
         envelope._tag === "Request"
@@ -128,37 +175,40 @@ export const makeEncoded = (
           )
         ),
       requestsForAddress: ({ address, tag }) =>
-        tag === MessageInbox.PARENT
-          ? Effect.flatMap(
-            run(inbox.parentsOf(StoredRequest.entityOf(address))),
-            (ids) => fromEach(ids, ({ envelope }) => [envelope])
-          )
-          : scan(table, (request) => request.envelope.tag === tag && isTo(address)(request)).pipe(
-            Stream.map(({ envelope }) => envelope),
-            Stream.runCollect,
-            run
-          ),
+        candidates(address, tag).pipe(
+          Stream.filter((request) => request.envelope.tag === tag && isTo(address)(request)),
+          Stream.map(({ envelope }) => envelope),
+          Stream.runCollect,
+          run
+        ),
       requestIdForPrimaryKey: (key) =>
         run(Effect.map(cache.get(table.idKey(key)), Option.map((id) => Snowflake.Snowflake(id)))),
       repliesFor: (ids) => fromEach(ids, StoredRequest.unconfirmed),
       repliesForUnfiltered: (ids) => fromEach(ids, ({ replies }) => replies),
-      unprocessedMessages: (shards, now, { addresses } = {}) =>
-        run(inbox.read(shards, now, addresses && new Set(addresses.map(StoredRequest.entityOf)))),
+      unprocessedMessages: (shards, now, { addresses, limit } = {}) =>
+        run(inbox.read({ shards, entities: addresses && entitiesOf(addresses), limit }, now)),
       unprocessedMessagesById: (ids, now) =>
         fromEach(ids, (request) => StoredRequest.unprocessed(request, now)),
-      resetRequests: () => Effect.void,
-      resetAddresses: () => inbox.reset,
-      resetShards: () => inbox.reset,
-      clearAddress: (address) => Effect.asVoid(run(remove(table, isTo(address)))),
+      resetRequests: (ids) => inbox.releaseRequests(ids.map(String)),
+      resetAddresses: (addresses) =>
+        inbox.release({
+          shards: addresses.map(({ shardId }) => shardId.toString()),
+          entities: entitiesOf(addresses)
+        }),
+      resetShards: (shards) => inbox.release({ shards }),
+      clearAddress: (address) =>
+        Effect.asVoid(run(remove(table, candidates(address), isTo(address)))),
       deleteProcessed: ({ completedBefore, entityType, limit }) =>
-        run(remove(table, hasEndedBefore(entityType, completedBefore), limit)),
-      // There is no database whose writes could be committed together with a reply.
-      withTransaction: (effect) => effect
+        run(remove(table, scan(table), hasEndedBefore(entityType, completedBefore), limit)),
+      // Effect Cluster logs this defect, and keeps the request for a runner without the annotation.
+      withTransaction: () => Effect.die(new Error(NO_TRANSACTIONS))
     }
   })
 
 /**
- * The `MessageStorage` of Effect Cluster, which keeps persisted messages in the cache.
+ * The `MessageStorage` of Effect Cluster, which keeps persisted messages in the cache. It has no
+ * transactions, and refuses requests with `ClusterSchema.WithTransaction`. The layer fails if the
+ * cache is unavailable, or if the prefix has workflows that this version of Effect cannot continue.
  *
  * ```ts
  * const StorageLive = Layer.merge(
@@ -169,18 +219,17 @@ export const makeEncoded = (
  */
 export const layerMessageStorage = (
   options: MessageStoreOptions
-): Layer.Layer<MessageStorage.MessageStorage, never, RaftCache.RaftCache> =>
+): Layer.Layer<MessageStorage.MessageStorage, RaftCache.WriteError, RaftCache.RaftCache> =>
   Layer.effect(
     MessageStorage.MessageStorage,
     Effect.gen(function*() {
       const checked = yield* Options.check("layerMessageStorage", options, "keepFinished")
+      const patiently = Effect.provideServiceEffect(RaftCache.RaftCache, AdapterService.patient)
+      yield* patiently(PrefixMark.ensure(checked.prefix))
       yield* WorkflowRetention.run(
         StoredRequest.tableOf(checked.prefix),
         checked.keepFinished ?? Infinity
-      ).pipe(
-        Effect.provideServiceEffect(RaftCache.RaftCache, AdapterService.patient),
-        Effect.forkScoped
-      )
+      ).pipe(patiently, Effect.forkScoped)
       return yield* MessageStorage.makeEncoded(yield* makeEncoded(checked))
     })
   ).pipe(Layer.provide(Snowflake.layerGenerator))

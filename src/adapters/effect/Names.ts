@@ -1,9 +1,8 @@
 /**
- * Names of keys and leases that contain an id of the application. The packages put no limit on the
- * length of ids, but the cache does on names, so a name that is too long ends in a hash.
+ * Names of keys that contain an id of the application. Effect puts no limit on the length of ids,
+ * but the cache does on keys, so a name that is too long ends in a hash.
  */
 import { createHash } from "node:crypto"
-import * as Lease from "../../cache/Lease.js"
 
 /** How many characters of a long name are kept, so that it still begins with its prefix. */
 const KEPT_CHARACTERS = 256
@@ -13,13 +12,9 @@ const KEPT_CHARACTERS = 256
  */
 const KEY_LIMIT_BYTES = 64 * 1024
 
-const within = (limitBytes: number) => (name: string): string => {
-  if (Buffer.byteLength(name) <= limitBytes) return name
+export const key = (name: string): string => {
+  if (Buffer.byteLength(name) <= KEY_LIMIT_BYTES) return name
   // Do not cut between the two halves of a surrogate pair.
   const start = name.slice(0, KEPT_CHARACTERS).replace(/[\ud800-\udbff]$/, "")
   return `${start}#${createHash("sha256").update(name, "utf16le").digest("hex")}`
 }
-
-export const key = within(KEY_LIMIT_BYTES)
-
-export const lease = within(Lease.NAME_LIMIT_BYTES)

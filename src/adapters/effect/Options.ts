@@ -1,6 +1,5 @@
 /**
- * Checks the options of an adapter, for callers without types. A mistake is a defect, because the
- * layers of adapters have no errors in their types.
+ * Checks the options of an adapter, for callers without types. A mistake is a defect.
  */
 import type { Duration } from "effect"
 import { Effect, Result } from "effect"

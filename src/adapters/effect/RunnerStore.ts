@@ -91,7 +91,8 @@ export const layerRunnerStorage = (
         "shardLockExpiration"
       )
       const runners = RaftCache.collection(Runner, { prefix: `${prefix}runner:`, ttl })
-      const registered = Listing.make(runners, ({ healthy, runner }) => [runner, healthy] as const)
+      const registered = new Map<string, typeof Runner.Type>()
+      const update = Listing.follow(runners, registered)
       const locks = yield* makeLocks(prefix, ttl)
       const run = <A, E>(request: Effect.Effect<A, E, RaftCache.RaftCache>) =>
         PersistenceError.refail(Effect.provideService(request, RaftCache.RaftCache, cache))
@@ -110,8 +111,8 @@ export const layerRunnerStorage = (
           )),
         unregister: (address) => Effect.asVoid(run(runners.delete(address))),
         getRunners: run(Effect.map(
-          registered.entries,
-          (entries) => Array.from(entries.values(), ({ summary }) => summary)
+          update,
+          () => Array.from(registered.values(), ({ healthy, runner }) => [runner, healthy] as const)
         )),
         setRunnerHealth: (address, healthy) =>
           Effect.asVoid(run(runners.modify(address, (runner) => ({ ...runner, healthy })))),

@@ -26,6 +26,11 @@ export interface Request {
   readonly confirmed: string | null
   /** Further messages about the request: the last confirmation of a reply, and interruptions. */
   readonly more: ReadonlyArray<Message>
+  /**
+   * Only for the run of a workflow: the primary keys of the runs that have called it besides the
+   * one in its payload, until those runs end (WorkflowRetention.ts).
+   */
+  readonly callers?: ReadonlyArray<string>
 }
 
 /** Where the requests are in the cache. */
@@ -48,7 +53,7 @@ export const tableOf = (prefix: string): Table => ({
 })
 
 /**
- * Writes a request and the key of its id, which expire together. Like the storages of the package,
+ * Writes a request and the key of its id, which expire together. Like the storages of Effect,
  * it takes what JSON makes of a value such as `Infinity`. The collection would refuse that, and a
  * request whose result is refused is processed again and again.
  */
@@ -123,6 +128,9 @@ export const withoutReplies = (request: Request, expected: string | undefined): 
 /** Names the entity of an address, whichever shard it is in. */
 export const entityOf = ({ entityId, entityType }: Omit<Message["address"], "shardId">): string =>
   JSON.stringify([entityType, entityId])
+
+export const idOf = (message: Message): string =>
+  message._tag === "Request" ? message.requestId : message.id
 
 /** Adds an interruption, or the confirmation of a reply and of all replies before it. */
 export const withMessage = (request: Request, message: Message): Request => {

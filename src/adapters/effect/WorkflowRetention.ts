@@ -2,7 +2,7 @@
  * Decides when the requests of durable workflows expire. The finished requests of a workflow are
  * its memory: a suspended run is resumed by its request, and an activity or a child workflow is not
  * repeated because its request has a result. So none of them may expire before the workflow and all
- * workflows that have started it have ended.
+ * workflows that have called it have ended.
  *
  * The storage writes these requests without a TTL. Each process follows the writes, and corrects
  * TTLs by what it reads in a transaction. So it does not matter which process dies in between, and
@@ -10,15 +10,17 @@
  *
  * The names and payloads are those of `ClusterWorkflowEngine`.
  */
-import { Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
+import { Array, Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
 import * as RaftCache from "../../cache/Api.js"
 import * as Keys from "../../cache/Keys.js"
 import type { Request, Table } from "./StoredRequest.js"
 import * as StoredRequest from "./StoredRequest.js"
 
 /** The beginning of the entity types of workflows, and so of the primary keys of their requests. */
-const WORKFLOW = "Workflow/"
-const CLOCK = "Workflow/-/DurableClock"
+export const WORKFLOW = "Workflow/"
+export const CLOCK = "Workflow/-/DurableClock"
+/** The end of the primary key of a request that runs a workflow. */
+const RUN = "/run/"
 const PARENT = "~effect/cluster/ClusterWorkflowEngine/payloadParentKey"
 
 /** How many requests are corrected at once. */
@@ -35,15 +37,28 @@ const fieldOf = (value: unknown, name: string): unknown =>
 /** The primary key of the request that runs the workflow to which `request` belongs. */
 const runOf = ({ envelope: { address: { entityId, entityType }, payload } }: Request): string =>
   entityType === CLOCK
-    ? `${WORKFLOW}${fieldOf(payload, "workflowName")}/${entityId}/run/`
-    : `${entityType}/${entityId}/run/`
+    ? `${WORKFLOW}${fieldOf(payload, "workflowName")}/${entityId}${RUN}`
+    : `${entityType}/${entityId}${RUN}`
 
 /** The primary key of the run that has started `run` as its child, if there is one. */
 const parentOf = (run: Request): string | undefined => {
   const parent = fieldOf(run.envelope.payload, PARENT)
   return parent === undefined
     ? undefined
-    : `${WORKFLOW}${fieldOf(parent, "workflowName")}/${fieldOf(parent, "executionId")}/run/`
+    : `${WORKFLOW}${fieldOf(parent, "workflowName")}/${fieldOf(parent, "executionId")}${RUN}`
+}
+
+/**
+ * Adds the caller of `duplicate` to the stored run, which names only its first caller. Effect's own
+ * requests with the tag `parent` would not do: it sends none for a child that has already ended, or
+ * whose result is discarded. Those callers also start the child again if it has expired.
+ */
+export const withCaller = (stored: Request, duplicate: Request): Request => {
+  const caller = isOfWorkflow(duplicate) ? parentOf(duplicate) : undefined
+  const { callers = [] } = stored
+  return caller === undefined || caller === parentOf(stored) || callers.includes(caller)
+    ? stored
+    : { ...stored, callers: [...callers, caller] }
 }
 
 const hasEnded = ({ replies }: Request): boolean => {
@@ -52,8 +67,8 @@ const hasEnded = ({ replies }: Request): boolean => {
 }
 
 /**
- * Finds a run that has not ended and may still read `request`: its own, or an ancestor. Returns the
- * key of that run's id.
+ * Finds a run that may still read `request`, or whose further callers may: its own, or an ancestor.
+ * Returns the key of that run's id.
  */
 const findUser = (table: Table, tx: RaftCache.Transaction, request: Request) =>
   Result.gen(function*() {
@@ -64,15 +79,42 @@ const findUser = (table: Table, tx: RaftCache.Transaction, request: Request) =>
       seen.add(next)
       const run: Option.Option<Request> = yield* StoredRequest.find(table, tx, table.idKey(next))
       if (Option.isNone(run)) break
-      if (!hasEnded(run.value)) return table.idKey(next)
+      if (!hasEnded(run.value) || run.value.callers?.length) return table.idKey(next)
       next = parentOf(run.value)
     }
     return undefined
   })
 
 /**
+ * Removes the callers that have ended from a run, and returns the key of one that remains. They are
+ * read outside of the transaction, in which a client would fetch them one by one.
+ */
+const pruneCallers = Effect.fnUntraced(function*(table: Table, idKey: string) {
+  const id = Option.getOrUndefined(yield* RaftCache.RaftCache.use(({ get }) => get(idKey)))
+  if (id === undefined) return undefined
+  const callers = Option.getOrUndefined(yield* table.requests.get(id))?.callers ?? []
+  if (callers.length === 0) return undefined
+  // A caller that a stale read missed would count as ended.
+  const ids = yield* RaftCache.getMany(callers.map(table.idKey), "linearizable")
+  const runs = Array.getSomes(yield* table.requests.getMany(Array.getSomes(ids), "linearizable"))
+  const running = new Set(runs.filter((run) => !hasEnded(run)).map(({ primaryKey }) => primaryKey))
+  const ended = new Set(callers.filter((caller) => !running.has(caller)))
+  if (ended.size > 0) {
+    yield* RaftCache.transaction((tx) =>
+      Result.map(table.requests.in(tx).get(id), (found) => {
+        if (Option.isNone(found) || !found.value.callers?.some((each) => ended.has(each))) return
+        const callers = found.value.callers.filter((each) => !ended.has(each))
+        StoredRequest.write(table, tx, { ...found.value, callers }, Infinity)
+      })
+    )
+  }
+  const remaining = callers.find((caller) => running.has(caller))
+  return remaining && table.idKey(remaining)
+})
+
+/**
  * Removes the TTL of a finished request that a run still uses, and gives an unused one a TTL.
- * Returns the key whose change may let the request expire, if there is one.
+ * Returns the key whose change may alter that decision, if there is one.
  */
 const correct = (table: Table, idKey: string, keepMillis: number) =>
   RaftCache.transaction((tx) =>
@@ -87,18 +129,43 @@ const correct = (table: Table, idKey: string, keepMillis: number) =>
       if (hasTtl === (user !== undefined)) {
         StoredRequest.write(table, tx, request, hasTtl ? Infinity : keepMillis)
       }
-      return isKeptForever ? undefined : user
+      if (isKeptForever) return undefined
+      // A deferred can be completed before its run begins.
+      const own = table.idKey(runOf(request))
+      return user ?? (Option.isNone(tx.get(own)) ? own : undefined)
     })
   )
 
-/** Corrects each request of a workflow when it is written, and when its user is. */
+/** For each request, the run on which its TTL depends. Both are named by the keys of their ids. */
+class Dependencies {
+  readonly #runs = new Map<string, string>()
+  readonly #requests = new Map<string, Set<string>>()
+
+  set(request: string, run: string | undefined): void {
+    const before = this.#runs.get(request)
+    if (before !== undefined) {
+      const requests = this.#requests.get(before)!
+      if (requests.delete(request) && requests.size === 0) this.#requests.delete(before)
+    }
+    if (run === undefined) return void this.#runs.delete(request)
+    this.#runs.set(request, run)
+    this.#requests.set(run, (this.#requests.get(run) ?? new Set<string>()).add(request))
+  }
+
+  on(run: string): Iterable<string> {
+    return this.#requests.get(run) ?? []
+  }
+}
+
+/** Corrects each request of a workflow when it is written, and when the run it depends on is. */
 const follow = (table: Table, keepMillis: number) =>
   Effect.suspend(() => {
-    /** The requests that each run uses. Both are named by the keys of their ids. */
-    const used = new Map<string, Set<string>>()
+    let dependencies = new Dependencies()
     const check = (key: string) =>
-      Effect.map(correct(table, key, keepMillis), (user) => {
-        if (user !== undefined) used.set(user, (used.get(user) ?? new Set<string>()).add(key))
+      Effect.gen(function*() {
+        const caller = key.endsWith(RUN) ? yield* pruneCallers(table, key) : undefined
+        const run = yield* correct(table, key, keepMillis)
+        dependencies.set(key, caller ?? (run === key ? undefined : run))
       }).pipe(Effect.catchIf(
         // Trying again would not help, and would hold up all other requests.
         ({ _tag }) => _tag === "Undecodable" || _tag === "Invalid",
@@ -107,11 +174,11 @@ const follow = (table: Table, keepMillis: number) =>
     return Stream.runForEachArray(Keys.changes(table.idKey(WORKFLOW), { after: 0 }), (changes) => {
       const keys = new Set<string>()
       for (const change of changes) {
-        if (change._tag === "Reset") used.clear()
+        if (change._tag === "Reset") dependencies = new Dependencies()
         if (change._tag === "Reset" || change._tag === "Synced") continue
         if (change._tag === "Set") keys.add(change.key)
-        for (const key of used.get(change.key) ?? []) keys.add(key)
-        used.delete(change.key)
+        else dependencies.set(change.key, undefined)
+        for (const key of dependencies.on(change.key)) keys.add(key)
       }
       return Effect.forEach(keys, check, { concurrency: CONCURRENCY, discard: true })
     })

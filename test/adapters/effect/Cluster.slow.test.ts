@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Layer, Schema, Scope } from "effect"
+import { Cause, Context, Deferred, Effect, Layer, Logger, Schema, Scope } from "effect"
 import {
   ClusterSchema,
   Entity,
@@ -149,20 +149,20 @@ describe("a runner that was killed", () => {
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 })
 
-const Counter = Entity.make("Counter", [
-  Rpc.make("Add", {
-    payload: { id: Schema.String, by: Schema.Number },
-    success: Schema.Number,
-    primaryKey: ({ id }) => id
-  })
-]).annotateRpcs(ClusterSchema.Persisted, true)
+const Add = Rpc.make("Add", {
+  payload: { id: Schema.String, by: Schema.Number },
+  success: Schema.Number,
+  primaryKey: ({ id }) => id
+}).annotate(ClusterSchema.Persisted, true)
+
+const Counter = Entity.make("Counter", [Add])
 
 describe("Effect Cluster on the cache", () => {
   const cluster = Sharding.layer.pipe(
     Layer.provide([Runners.layerNoop, RunnerHealth.layerNoop]),
     Layer.provide([layerMessageStorage(options), layerRunnerStorage(options)]),
     // Messages that are saved before the runner has its shards are found by polling.
-    Layer.provide(ShardingConfig.layer({ entityMessagePollInterval: 100 }))
+    Layer.provide(ShardingConfig.layer({ entityMessagePollInterval: 100, entityTerminationTimeout: 0 }))
   )
   const counters = Counter.toLayer(Effect.sync(() => {
     let sum = 0
@@ -181,4 +181,25 @@ describe("Effect Cluster on the cache", () => {
         layerCache
       ))
     ))
+
+  it.live("refuses a request with a transaction, and keeps it for a runner without", () =>
+    Effect.gen(function*() {
+      const Atomic = Entity.make("Counter", [Add.annotate(ClusterSchema.WithTransaction, true)])
+      const outcome = yield* Deferred.make<string>()
+      const logger = Logger.make(({ cause }) => {
+        if (Cause.hasDies(cause)) Deferred.doneUnsafe(outcome, Effect.succeed(Cause.pretty(cause)))
+      })
+      const atomic = Atomic.toLayer({ Add: () => Effect.as(Deferred.succeed(outcome, "ran"), 0) })
+      const message = yield* Atomic.client.pipe(
+        Effect.flatMap((client) => client("a").Add({ id: "1", by: 2 }, { discard: true })),
+        Effect.andThen(Deferred.await(outcome)),
+        Effect.provide(Layer.provide(Layer.provideMerge(atomic, cluster), Logger.layer([logger])))
+      )
+      assert.match(message, /WithTransaction, because .* Remove the annotation/)
+      const sum = yield* Counter.client.pipe(
+        Effect.flatMap((client) => client("a").Add({ id: "1", by: 100 })),
+        Effect.provide(Layer.provideMerge(counters, cluster))
+      )
+      assert.strictEqual(sum, 2)
+    }).pipe(Effect.provide(layerCache)))
 })

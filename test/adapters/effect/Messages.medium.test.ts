@@ -2,14 +2,18 @@
  * The contract of the `MessageStorage` of Effect Cluster. Its own one in memory meets it, and ours.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Option, Result } from "effect"
+import { Effect, Logger, Option, Result } from "effect"
 import type { Envelope, Reply } from "effect/cluster"
 import { EntityAddress, MessageStorage, ShardId, Snowflake } from "effect/cluster"
 import { TestClock } from "effect/testing"
+import { vi } from "vitest"
+import * as PrefixKeys from "../../../src/access/PrefixKeys.js"
 import * as MessageInbox from "../../../src/adapters/effect/MessageInbox.js"
 import { makeEncoded } from "../../../src/adapters/effect/MessageStore.js"
 import type { Request } from "../../../src/adapters/effect/StoredRequest.js"
+import { idOf } from "../../../src/adapters/effect/StoredRequest.js"
 import * as CollectionCalls from "../../../src/cache/CollectionCalls.js"
+import { VALUE_LIMIT_BYTES } from "../../../src/contract/Command.js"
 import { layerCache } from "../../entrances/Connected.js"
 
 const address = { shardId: { group: "default", id: 1 }, entityType: "Mail", entityId: "a" }
@@ -47,7 +51,7 @@ const save = (
   } = {}
 ) => storage.saveEnvelope({ envelope, primaryKey, deliverAt })
 
-/** The storage in memory returns a request only once, unless it is reset. */
+/** A storage returns a request only once, unless it is reset. */
 const REQUEST_IDS = ["1", "2", "9", "10", "11"].map((id) => Snowflake.Snowflake(id))
 
 /** The ids of the unprocessed messages of shard 1, each with that of the last reply to it. */
@@ -62,6 +66,17 @@ const unprocessed = (storage: MessageStorage.Encoded, now = 0) =>
         envelope._tag === "Request" ? envelope.requestId : envelope.id,
         Option.getOrUndefined(lastSentReply)?.id
       ])
+  )
+
+/** Reads and claims messages of shard 1, and returns their ids. */
+const read = (
+  storage: MessageStorage.Encoded,
+  options?: Parameters<MessageStorage.Encoded["unprocessedMessages"]>[2],
+  now = 0
+) =>
+  Effect.map(
+    storage.unprocessedMessages(["default:1"], now, options),
+    (found) => found.map(({ envelope }) => idOf(envelope)).join(" ")
   )
 
 describe.each([
@@ -94,6 +109,36 @@ describe.each([
         Option.getOrUndefined(yield* storage.requestIdForPrimaryKey("k")),
         Snowflake.Snowflake("1")
       )
+    }).pipe(Effect.provide(layerCache)))
+
+  it.effect("returns at most `limit` messages, and claims only those for ten minutes", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      for (const id of ["1", "2", "4"]) {
+        yield* save(storage, request(id))
+        if (id === "2") yield* save(storage, { _tag: "Interrupt", id: "3", requestId: id, address })
+      }
+      const batches = yield* Effect.replicateEffect(read(storage, { limit: 2 }), 3)
+      assert.deepStrictEqual(batches, ["1 2", "3 4", ""])
+      assert.strictEqual(yield* read(storage, { limit: 2 }, 599_999), "")
+      assert.strictEqual(yield* read(storage, { limit: 2 }, 600_000), "1 2")
+    }).pipe(Effect.provide(layerCache)))
+
+  it.effect("ends only the claims of the request, the entity or the shard that is reset", () =>
+    Effect.gen(function*() {
+      const storage = yield* make
+      yield* save(storage, request("1"))
+      yield* save(storage, request("2"))
+      yield* save(storage, { ...request("3"), address: { ...address, entityId: "b" } })
+      assert.strictEqual(yield* read(storage, { addresses: [entity] }), "1 2")
+      const found = yield* Effect.forEach([
+        Effect.void,
+        storage.resetRequests([Snowflake.Snowflake("2")]),
+        storage.resetAddresses([entity]),
+        storage.resetShards(["default:2"]),
+        storage.resetShards(["default:1"])
+      ], Effect.andThen(read(storage)))
+      assert.deepStrictEqual(found, ["3", "2", "1 2", "", "1 2 3"])
     }).pipe(Effect.provide(layerCache)))
 
   it.effect("returns a confirmation of a part of the result once, after its request", () =>
@@ -231,6 +276,56 @@ describe("a storage of messages in the cache", () => {
       assert.deepStrictEqual(yield* storage.repliesFor(["1"]), [replies[1], replies[3]])
     }).pipe(Effect.provide(layerCache)))
 
+  it.effect("returns a claimed request again when another process has deleted its result", () =>
+    Effect.gen(function*() {
+      const [one, other] = yield* Effect.replicateEffect(makeEncoded({ prefix: "c:" }), 2)
+      yield* save(one!, request("1"))
+      assert.strictEqual(yield* read(one!), "1")
+      yield* one!.saveReply(exit("2", "1"))
+      yield* other!.clearReplies(Snowflake.Snowflake("1"))
+      assert.strictEqual(yield* read(one!), "1")
+    }).pipe(Effect.provide(layerCache)))
+
+  it.effect("returns an interruption once, also if its request is written again", () =>
+    Effect.gen(function*() {
+      const storage = yield* makeEncoded({ prefix: "c:" })
+      yield* save(storage, request("1"))
+      yield* save(storage, { _tag: "Interrupt", id: "2", requestId: "1", address })
+      assert.strictEqual(yield* read(storage), "1 2")
+      yield* save(storage, { _tag: "Interrupt", id: "3", requestId: "1", address })
+      assert.strictEqual(yield* read(storage), "1 3")
+    }).pipe(Effect.provide(layerCache)))
+
+  it.effect("deletes the clocks of a workflow without a scan of the cache", () =>
+    Effect.gen(function*() {
+      const storage = yield* makeEncoded({ prefix: "c:" })
+      const entityType = "Workflow/-/DurableClock"
+      for (const [id, entityId] of [["1", "a"], ["2", "b"]] as const) {
+        yield* save(storage, { ...request(id), address: { ...address, entityType, entityId } })
+      }
+      using pages = vi.spyOn(PrefixKeys, "pageFrom")
+      const { entityId, shardId } = entity
+      yield* storage.clearAddress(
+        EntityAddress.make({ entityId, entityType: entityType as never, shardId })
+      )
+      assert.strictEqual(yield* read(storage), "2")
+      assert.isEmpty(pages.mock.calls)
+      yield* storage.clearAddress(entity)
+      assert.isNotEmpty(pages.mock.calls)
+    }).pipe(Effect.provide(layerCache)))
+
+  it.effect("logs a reply that is too large, because Effect Cluster only tries it again", () =>
+    Effect.gen(function*() {
+      const storage = yield* makeEncoded({ prefix: "c:" })
+      const lines: Array<unknown> = []
+      yield* save(storage, request("1"))
+      yield* storage.saveReply(exit("2", "1", "x".repeat(VALUE_LIMIT_BYTES) as never)).pipe(
+        Effect.flip,
+        Effect.provide(Logger.layer([Logger.make(({ message }) => lines.push(message))]))
+      )
+      assert.match(String(lines), /Could not store a message .* keep large data elsewhere/)
+    }).pipe(Effect.provide(layerCache)))
+
   it.effect("forgets a request a day after its result", () =>
     Effect.gen(function*() {
       const storage = yield* makeEncoded({ prefix: "c:" })
@@ -267,10 +362,11 @@ describe("a storage of messages in the cache", () => {
       yield* save(storage, request("1"))
       yield* save(storage, request("2"), { deliverAt: 86_400_000 })
       yield* save(storage, { ...request("3"), address: elsewhere })
-      yield* inbox.read(["default:1"], 1_000)
+      yield* inbox.read({ shards: ["default:1"] }, 1_000)
       assert.isAbove(looks, 0)
+      yield* inbox.releaseRequests(["1"])
       looks = 0
-      assert.lengthOf(yield* inbox.read(["default:1"], 2_000), 1)
+      assert.lengthOf(yield* inbox.read({ shards: ["default:1"] }, 2_000), 1)
       assert.strictEqual(looks, 0)
     }).pipe(Effect.provide(layerCache)))
 

@@ -4,13 +4,13 @@ import * as Cluster from "../../../src/adapters/effect/Cluster.js"
 import type * as RaftCache from "../../../src/cache/RaftCache.js"
 import { layerCache } from "../../entrances/Connected.js"
 
-const refusalOf = (layer: Layer.Layer<never, never, RaftCache.RaftCache>) =>
+const refusalOf = (layer: Layer.Layer<never, unknown, RaftCache.RaftCache>) =>
   Effect.matchCause(Effect.provide(Effect.scoped(Layer.build(layer)), layerCache), {
     onFailure: (cause) => String(Cause.squash(cause)),
     onSuccess: () => ""
   })
 
-type MakeLayer = (options: never) => Layer.Layer<never, never, RaftCache.RaftCache>
+type MakeLayer = (options: never) => Layer.Layer<never, unknown, RaftCache.RaftCache>
 
 describe("the options of an adapter", () => {
   const layers: Record<string, MakeLayer> = { ...Cluster }

@@ -12,7 +12,8 @@ import {
   Sharding,
   ShardingConfig
 } from "effect/cluster"
-import { Activity, DurableClock, Workflow } from "effect/workflow"
+import type { WorkflowEngine } from "effect/workflow"
+import { Activity, DurableClock, DurableDeferred, Workflow } from "effect/workflow"
 import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.js"
 import * as Keys from "../../../src/cache/Keys.js"
 import * as MemoryNode from "../../../src/cache/node/MemoryNode.js"
@@ -31,9 +32,34 @@ const eventually = <E, R>(condition: Effect.Effect<boolean, E, R>) =>
 
 type Storage = Layer.Layer<
   MessageStorage.MessageStorage,
-  never,
+  RaftCache.WriteError,
   RaftCache.RaftCache | ShardingConfig.ShardingConfig
 >
+
+/** Runs workflows on a clock that can skip time. */
+const makeRunner = (
+  workflows: Layer.Layer<never, never, WorkflowEngine.WorkflowEngine>,
+  storage: Storage
+) => {
+  const layer = workflows.pipe(
+    Layer.provideMerge(ClusterWorkflowEngine.layer),
+    Layer.provide(Sharding.layer),
+    Layer.provide([Runners.layerNoop, RunnerHealth.layerNoop]),
+    Layer.provide([storage, RunnerStorage.layerMemory]),
+    Layer.provide(
+      ShardingConfig.layer({ entityMessagePollInterval: 10, entityTerminationTimeout: 0 })
+    ),
+    Layer.provideMerge(layerCache)
+  )
+  let skippedMillis = 0
+  const clock = MemoryNode.clockOf(() => Date.now() + skippedMillis)
+  return {
+    skip: (time: Duration.Input) =>
+      Effect.sync(() => void (skippedMillis += Duration.toMillis(Duration.fromInputUnsafe(time)))),
+    provide: <A, E>(test: Effect.Effect<A, E, Layer.Success<typeof layer>>) =>
+      Effect.provideService(Effect.provide(test, layer), Clock.Clock, clock)
+  }
+}
 
 /** A shop whose orders are paid by a child workflow, and shipped after two days and two more. */
 const makeShop = (storage: Storage) => {
@@ -55,26 +81,13 @@ const makeShop = (storage: Storage) => {
       ], { discard: true })
     )
   )
-  const layer = workflows.pipe(
-    Layer.provideMerge(ClusterWorkflowEngine.layer),
-    Layer.provide(Sharding.layer),
-    Layer.provide([Runners.layerNoop, RunnerHealth.layerNoop]),
-    Layer.provide([storage, RunnerStorage.layerMemory]),
-    Layer.provide(
-      ShardingConfig.layer({ entityMessagePollInterval: 10, entityTerminationTimeout: 0 })
-    ),
-    Layer.provideMerge(layerCache)
-  )
-  let skippedMillis = 0
-  const clock = MemoryNode.clockOf(() => Date.now() + skippedMillis)
+  const { provide, skip } = makeRunner(workflows, storage)
   const reach = (name: string, state: "Suspended" | "Complete") =>
     Effect.gen(function*() {
       const id = yield* Order.executionId(order)
       yield* eventually(Effect.sync(() => done.includes(name)))
       yield* eventually(Effect.map(Order.poll(id), Option.exists(({ _tag }) => _tag === state)))
     })
-  const skip = (time: Duration.Input) =>
-    Effect.sync(() => void (skippedMillis += Duration.toMillis(Duration.fromInputUnsafe(time))))
   return {
     done,
     skip,
@@ -85,8 +98,7 @@ const makeShop = (storage: Storage) => {
       skip("2 days"),
       reach("ship", "Complete")
     ]),
-    provide: <A, E>(test: Effect.Effect<A, E, Layer.Success<typeof layer>>) =>
-      Effect.provideService(Effect.provide(test, layer), Clock.Clock, clock)
+    provide
   }
 }
 
@@ -109,7 +121,7 @@ describe.each<readonly [string, Storage]>([
 })
 
 describe("a workflow in the cache", () => {
-  const keys = Stream.runCollect(Keys.withPrefix("c:"))
+  const keys = Stream.runCollect(Stream.filter(Keys.withPrefix("c:"), (key) => key !== "c:effect"))
 
   /** For each key of the storage, whether it has a TTL. */
   const ttls = Effect.flatMap(
@@ -125,9 +137,89 @@ describe("a workflow in the cache", () => {
       yield* Effect.all([begin, finish])
       assert.deepStrictEqual(done, ONCE)
       yield* eventually(Effect.map(ttls, (all) => !all.includes(false)))
-      assert.isAbove(yield* Keys.size("c:"), 0)
+      assert.isNotEmpty(yield* keys)
       yield* skip("1 hour")
-      assert.strictEqual(yield* Keys.size("c:"), 0)
+      assert.isEmpty(yield* keys)
+    }))
+  })
+
+  const Approval = DurableDeferred.make("Approval")
+
+  const approve = (workflow: typeof Order, id: string) =>
+    Effect.flatMap(
+      DurableDeferred.tokenFromPayload(Approval, { workflow, payload: { id } }),
+      (token) => DurableDeferred.succeed(Approval, { token, value: undefined })
+    )
+
+  const reach = (workflow: typeof Order, id: string, state: "Suspended" | "Complete") =>
+    eventually(
+      Effect.flatMap(workflow.executionId({ id }), (executionId) => workflow.poll(executionId))
+        .pipe(Effect.map(Option.exists(({ _tag }) => _tag === state)))
+    )
+
+  /** Waits until a request of the workflow has a TTL. `name` is the end of its primary key. */
+  const expires = (workflow: typeof Order, id: string, name = "run/") =>
+    eventually(
+      Effect.flatMap(
+        workflow.executionId({ id }),
+        (executionId) => RaftCache.ttl(`c:key:Workflow/${workflow._tag}/${executionId}/${name}`)
+      ).pipe(Effect.map(Option.exists(Duration.isFinite)))
+    )
+
+  const Nothing = workflowOf("Nothing")
+
+  /** Waits for the retention to handle all earlier writes. It handles them in order. */
+  const retention = (id: string) =>
+    Effect.andThen(Nothing.execute({ id }), expires(Nothing, id))
+
+  it.live.each([
+    { child: "is running", isRunning: true, discard: false },
+    { child: "has ended", isRunning: false, discard: false },
+    { child: "is running, and does not wait for it", isRunning: true, discard: true }
+  ])("is kept for a second parent that calls it when it $child", ({ discard, isRunning }) => {
+    let charges = 0
+    const charge = Activity.make({ name: "charge", execute: Effect.sync(() => void charges++) })
+    const { provide, skip } = makeRunner(
+      Layer.mergeAll(
+        Nothing.toLayer(() => Effect.void),
+        Payment.toLayer(() => Effect.andThen(charge, DurableDeferred.await(Approval))),
+        Order.toLayer(() =>
+          Effect.andThen(
+            Payment.execute({ id: "both" }, { discard }),
+            DurableDeferred.await(Approval)
+          )
+        )
+      ),
+      forAnHour
+    )
+    const start = (id: string) =>
+      Effect.andThen(Order.execute({ id }, { discard: true }), reach(Order, id, "Suspended"))
+    const finish = (workflow: typeof Order, id: string) =>
+      Effect.andThen(approve(workflow, id), reach(workflow, id, "Complete"))
+    return provide(Effect.gen(function*() {
+      yield* start("1")
+      if (isRunning) yield* start("2")
+      yield* Effect.all([finish(Payment, "both"), finish(Order, "1")])
+      if (!isRunning) yield* Effect.andThen(expires(Payment, "both"), start("2"))
+      yield* Effect.all([retention("1"), skip("2 hours"), retention("2")])
+      assert.isTrue(Option.isSome(yield* Payment.poll(yield* Payment.executionId({ id: "both" }))))
+      yield* finish(Order, "2")
+      assert.strictEqual(charges, 1)
+      yield* eventually(Effect.map(ttls, (all) => !all.includes(false)))
+    }))
+  })
+
+  it.live("keeps a deferred that was completed before it began", () => {
+    const wait = DurableClock.sleep({ name: "wait", duration: "2 days" })
+    const { provide, skip } = makeRunner(
+      Layer.merge(Nothing.toLayer(() => Effect.void), Order.toLayer(() => wait)),
+      forAnHour
+    )
+    return provide(Effect.gen(function*() {
+      yield* Effect.all([approve(Order, "1"), expires(Order, "1", "deferred/Approval")])
+      yield* Order.execute(order, { discard: true })
+      yield* Effect.all([reach(Order, "1", "Suspended"), retention("1"), skip("2 hours")])
+      assert.isTrue((yield* keys).some((key) => key.endsWith("/deferred/Approval")))
     }))
   })
 
