@@ -1,7 +1,7 @@
 /** The services of `effect/persistence` on the cache. */
 import type { Scope } from "effect"
-import { Clock, Effect, Fiber, Layer, Option, Queue } from "effect"
-import { KeyValueStore } from "effect/persistence/KeyValueStore"
+import { Clock, Effect, Fiber, Layer, Option, Queue, Schema } from "effect"
+import { KeyValueStore, toSchemaStore } from "effect/persistence/KeyValueStore"
 import { Redis, script } from "effect/persistence/Redis"
 import { TestClock } from "effect/testing"
 import { describe, expect, it, vi } from "vitest"
@@ -155,6 +155,25 @@ describe("KeyValueStore", () => {
       expect(yield* Effect.all([store.get("n"), add("m"), store.has("m")]))
         .toEqual(["20", undefined, false])
       expect(yield* send("TTL s:n")).toBeGreaterThan(0)
+    }))
+
+  it("keeps a byte order mark", () =>
+    run(function*() {
+      const store = yield* KeyValueStore
+      yield* store.set("a", "\ufeff1")
+      yield* store.modify("a", (text) => `${text}+`)
+      expect(yield* store.get("a")).toBe("\ufeff1+")
+    }))
+
+  it("shares the values of a schema store with a collection, whose modify loses no change", () =>
+    run(function*() {
+      const Visits = Schema.Struct({ count: Schema.BigInt, since: Schema.Date })
+      const [store, since] = [toSchemaStore(yield* KeyValueStore, Visits), new Date(0)]
+      const visits = RaftCache.collection(Visits, { prefix: "s:" })
+      yield* store.set("a", { count: 0n, since })
+      const add = visits.modify("a", (old) => ({ ...old, count: old.count + 1n }))
+      yield* Effect.replicateEffect(add, 20, { concurrency: "unbounded" })
+      expect(yield* store.get("a")).toEqual(Option.some({ count: 20n, since }))
     }))
 
   it("refuses a key that is no string, and wrong options", () =>

@@ -1,6 +1,6 @@
 /** The cache as the `KeyValueStore` of Effect. */
 import { Effect, Layer, Option, Result, Stream } from "effect"
-import type * as Upstream from "effect/persistence/KeyValueStore"
+import * as Upstream from "effect/persistence/KeyValueStore"
 import * as OptionNames from "../../api/OptionNames.js"
 import * as AdapterService from "../../cache/AdapterService.js"
 import { Invalid } from "../../cache/CacheError.js"
@@ -23,15 +23,12 @@ type Request<A> = Effect.Effect<A, WriteError, RaftCache>
 
 const bytesOf = Option.map(({ value }: { readonly value: Uint8Array }) => value)
 
-const makeStore = (
-  { KeyValueStoreError, make }: typeof Upstream,
-  cache: Service,
-  prefix: string
-): Upstream.KeyValueStore => {
+const makeStore = (cache: Service, prefix: string): Upstream.KeyValueStore => {
   const run = <A>(method: string, request: Request<A>, where?: { readonly key: string }) =>
     Effect.mapError(
       AdapterService.provideAtNode(cache)(request),
-      (cause) => new KeyValueStoreError({ method, ...where, message: cause.message, cause })
+      (cause) =>
+        new Upstream.KeyValueStoreError({ method, ...where, message: cause.message, cause })
     )
   const runAt = <A>(method: string, key: string, request: (name: string) => Request<A>) =>
     typeof key === "string"
@@ -47,7 +44,7 @@ const makeStore = (
           return Result.succeed(Option.getOrUndefined(changed))
         }))
   const keys = Stream.map(Keys.withPrefix(prefix), (name) => name.slice(prefix.length))
-  return make({
+  return Upstream.make({
     get: (key) => Effect.map(runAt("get", key, cache.get), Option.getOrUndefined),
     getUint8Array: (key) =>
       Effect.map(
@@ -77,12 +74,13 @@ const makeStore = (
 export const layerKeyValueStore = (
   options: StoreOptions
 ): Layer.Layer<Upstream.KeyValueStore, Invalid, RaftCache> =>
-  Layer.unwrap(Effect.gen(function*() {
-    const message = typeof options?.prefix === "string"
-      ? OptionNames.mistakeIn("layerKeyValueStore", options, ["prefix"])
-      : NO_OPTIONS
-    if (message !== undefined) return yield* new Invalid({ message })
-    const upstream = yield* Effect.promise(() => import("effect/persistence/KeyValueStore"))
-    const store = makeStore(upstream, yield* AdapterService.patient, options.prefix)
-    return Layer.succeed(upstream.KeyValueStore, store)
-  }))
+  Layer.effect(
+    Upstream.KeyValueStore,
+    Effect.gen(function*() {
+      const message = typeof options?.prefix === "string"
+        ? OptionNames.mistakeIn("layerKeyValueStore", options, ["prefix"])
+        : NO_OPTIONS
+      if (message !== undefined) return yield* new Invalid({ message })
+      return makeStore(yield* AdapterService.patient, options.prefix)
+    })
+  )
