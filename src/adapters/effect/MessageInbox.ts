@@ -81,7 +81,7 @@ class Unfinished implements Listing.Copy<Request> {
     }
     const isFree = ({ envelope }: Unprocessed): boolean =>
       (this.#claims.get(envelope.requestId)?.get(StoredRequest.idOf(envelope)) ?? -Infinity) <=
-        now - CLAIM_MILLIS
+      now - CLAIM_MILLIS
     const found = this.#select(shards, entities).sort(byAge).values()
       .flatMap((request) => StoredRequest.unprocessed(request, now).filter(isFree))
       .take(limit ?? Infinity)

@@ -102,15 +102,20 @@ const remove = (
   candidates.pipe(
     Stream.filter(isWanted),
     Stream.take(limit),
-    Stream.mapEffect(({ envelope: { requestId }, primaryKey }) =>
-      RaftCache.transaction((tx) =>
-        Result.map(table.requests.in(tx).get(requestId), (found) => {
-          if (!Option.exists(found, isWanted)) return 0
-          table.requests.in(tx).delete(requestId)
-          if (primaryKey !== null) tx.delete(table.idKey(primaryKey))
-          return 1
-        })
-      ), { concurrency: CONCURRENCY }),
+    Stream.mapEffect(
+      ({ envelope: { requestId }, primaryKey }) =>
+        RaftCache.transaction((tx) =>
+          Result.map(table.requests.in(tx).get(requestId), (found) => {
+            if (!Option.exists(found, isWanted)) return 0
+            table.requests.in(tx).delete(requestId)
+            if (primaryKey !== null) {
+              tx.delete(table.idKey(primaryKey))
+            }
+            return 1
+          })
+        ),
+      { concurrency: CONCURRENCY }
+    ),
     Stream.runSum
   )
 

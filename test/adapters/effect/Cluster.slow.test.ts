@@ -162,7 +162,9 @@ describe("Effect Cluster on the cache", () => {
     Layer.provide([Runners.layerNoop, RunnerHealth.layerNoop]),
     Layer.provide([layerMessageStorage(options), layerRunnerStorage(options)]),
     // Messages that are saved before the runner has its shards are found by polling.
-    Layer.provide(ShardingConfig.layer({ entityMessagePollInterval: 100, entityTerminationTimeout: 0 }))
+    Layer.provide(
+      ShardingConfig.layer({ entityMessagePollInterval: 100, entityTerminationTimeout: 0 })
+    )
   )
   const counters = Counter.toLayer(Effect.sync(() => {
     let sum = 0

@@ -169,8 +169,7 @@ describe("a workflow in the cache", () => {
   const Nothing = workflowOf("Nothing")
 
   /** Waits for the retention to handle all earlier writes. It handles them in order. */
-  const retention = (id: string) =>
-    Effect.andThen(Nothing.execute({ id }), expires(Nothing, id))
+  const retention = (id: string) => Effect.andThen(Nothing.execute({ id }), expires(Nothing, id))
 
   it.live.each([
     { child: "is running", isRunning: true, discard: false },
