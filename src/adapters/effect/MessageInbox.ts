@@ -74,7 +74,7 @@ class Unfinished implements Listing.Copy<Request> {
   }
 
   /** Returns the oldest messages that are due at `now` and have no claim, and claims them. */
-  claim({ entities, limit, shards }: Selection, now: number): Array<Unprocessed> {
+  read({ entities, limit, shards }: Selection, now: number): Array<Unprocessed> {
     if (now > this.#horizonMillis) {
       this.#horizonMillis = now + LOOK_AHEAD_MILLIS
       for (const [id, request] of this.#far) if (!this.#isFar(request)) this.set(id, request)
@@ -171,7 +171,7 @@ export const make = (requests: RaftCache.Collection<Request>): Inbox => {
     clear: () => both.forEach((copy) => copy.clear())
   })
   return {
-    read: (selection, now) => Effect.map(update, () => unfinished.claim(selection, now)),
+    read: (selection, now) => Effect.map(update, () => unfinished.read(selection, now)),
     release: (selection) => Effect.sync(() => unfinished.release(selection)),
     releaseRequests: (ids) => Effect.sync(() => ids.forEach((id) => unfinished.releaseRequest(id))),
     idsFor: (entity) => Effect.map(update, () => index.of(entity))

@@ -124,6 +124,19 @@ type Entity = Omit<Message["address"], "shardId">
 const entitiesOf = (addresses: ReadonlyArray<Entity>) =>
   new Set(addresses.map(StoredRequest.entityOf))
 
+/** Includes all requests to the entity, or all with this tag. */
+const candidatesFor = (
+  table: Table,
+  inbox: MessageInbox.Inbox,
+  entity: Entity,
+  tag?: string
+): Requests =>
+  MessageInbox.isIndexed(entity.entityType, tag)
+    ? Stream.fromIterableEffect(
+      Effect.flatMap(inbox.idsFor(StoredRequest.entityOf(entity)), (ids) => getAll(table, ids))
+    )
+    : scan(table)
+
 const isTo = (address: Entity) => ({ envelope }: Request): boolean =>
   envelope.address.entityId === address.entityId &&
   envelope.address.entityType === address.entityType
@@ -152,13 +165,6 @@ export const makeEncoded = (
       )
     const fromEach = <A>(ids: ReadonlyArray<unknown>, of: (found: Request) => ReadonlyArray<A>) =>
       run(Effect.map(getAll(table, ids), (found) => found.flatMap(of)))
-    /** Includes all requests to the entity, or all with this tag. */
-    const candidates = (entity: Entity, tag?: string): Requests =>
-      MessageInbox.isIndexed(entity.entityType, tag)
-        ? Stream.fromIterableEffect(
-          Effect.flatMap(inbox.idsFor(StoredRequest.entityOf(entity)), (ids) => getAll(table, ids))
-        )
-        : scan(table)
     return {
       saveEnvelope: ({ deliverAt, envelope, primaryKey }) =>
         envelope._tag === "Request"
@@ -180,7 +186,7 @@ export const makeEncoded = (
           )
         ),
       requestsForAddress: ({ address, tag }) =>
-        candidates(address, tag).pipe(
+        candidatesFor(table, inbox, address, tag).pipe(
           Stream.filter((request) => request.envelope.tag === tag && isTo(address)(request)),
           Stream.map(({ envelope }) => envelope),
           Stream.runCollect,
@@ -202,7 +208,7 @@ export const makeEncoded = (
         }),
       resetShards: (shards) => inbox.release({ shards }),
       clearAddress: (address) =>
-        Effect.asVoid(run(remove(table, candidates(address), isTo(address)))),
+        Effect.asVoid(run(remove(table, candidatesFor(table, inbox, address), isTo(address)))),
       deleteProcessed: ({ completedBefore, entityType, limit }) =>
         run(remove(table, scan(table), hasEndedBefore(entityType, completedBefore), limit)),
       // Effect Cluster logs this defect, and keeps the request for a runner without the annotation.
