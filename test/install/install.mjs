@@ -47,9 +47,8 @@ const withEffect = `
 /** The entry points that run on the application's Effect. */
 const FOR_EFFECT = ["raftcache", "raftcache/testing", "raftcache/cluster", "raftcache/sim"]
 
-/** Imports each of them, and builds a layer of the one that loads its modules late. */
-const withAll = `
-  ${FOR_EFFECT.map((name) => `import "${name}"`).join("\n")}
+/** `raftcache/cluster` loads its modules late. */
+const withStorage = `
   import { Layer } from "effect"
   import { RunnerStorage } from "effect/cluster"
   import { layerRunnerStorage } from "raftcache/cluster"
@@ -58,9 +57,11 @@ const withAll = `
   const runners = RunnerStorage.RunnerStorage.use((it) => it.getRunners)
   console.log((await Effect.runPromise(Effect.provide(runners, storage))).length, "runners")`
 
-const WORKS_WITH_ALL = /^hello$[^]*^0 runners$/m
+const withAll = [...FOR_EFFECT.map((name) => `import "${name}"`), withStorage].join("\n")
 
-/** The oldest version that they accept, and the newest. */
+const STORAGE_WORKS = /^hello$[^]*^0 runners$/m
+
+/** The oldest version that the entry points accept, and the newest. */
 const EFFECTS = ["effect@4.2.0", "effect@latest"]
 
 /** Only `raftcache/promise` works beside these. */
@@ -153,7 +154,7 @@ const useLibrary = async (folder, effect) => {
   if (OLD_EFFECTS.includes(effect)) await expectRefusal(folder, [process.execPath])
   if (EFFECTS.includes(effect)) {
     // Effect prints the log of the node, too.
-    assert.match(await output("app.mjs", withAll), WORKS_WITH_ALL)
+    assert.match(await output("app.mjs", withAll), STORAGE_WORKS)
     await output("all.cjs", FOR_EFFECT.map((name) => `require("${name}")`).join("\n"))
   }
 }
@@ -257,13 +258,14 @@ const checkLoaders = async (parent, archive) => {
     "--outfile=app.mjs"
   )
   await npm(cwd, "install", EFFECTS.at(-1))
-  writeFileSync(join(cwd, "all.mjs"), withAll)
-  await run("webpack", "./all.mjs", "--target=node", "--mode=production", "--output-path=webpack")
+  writeFileSync(join(cwd, "all.mjs"), withStorage)
+  const flags = ["--target=node", "--mode=production", "--no-optimization-minimize"]
+  await run("webpack", "./all.mjs", ...flags, "--output-path=webpack", "--fail-on-warnings")
   await run("esbuild", "all.mjs", "--bundle", "--platform=node", "--format=esm", "--outfile=es.mjs")
   rmSync(join(cwd, "node_modules"), { recursive: true })
   const output = async (bundle) => (await execute(process.execPath, [bundle], { cwd })).stdout
   for (const bundle of ["dist/main.js", "app.mjs"]) assert.equal(await output(bundle), "hello\n")
-  for (const each of ["webpack/main.js", "es.mjs"]) assert.match(await output(each), WORKS_WITH_ALL)
+  for (const each of ["webpack/main.js", "es.mjs"]) assert.match(await output(each), STORAGE_WORKS)
   console.log("the archive: opens a node under Jest, and in bundles of webpack and esbuild")
 }
 
@@ -384,7 +386,7 @@ const checkRuntimes = async (parent, source) => {
   for (const command of commands) await expectRefusal(folder, command)
   await npm(folder, "install", EFFECTS.at(-1))
   writeFileSync(join(folder, "app.mjs"), withAll)
-  for (const command of commands) assert.match(await output(command, "app.mjs"), WORKS_WITH_ALL)
+  for (const command of commands) assert.match(await output(command, "app.mjs"), STORAGE_WORKS)
   console.log(`${Object.keys(RUNTIMES).join(" and ")}: open a cluster, connect, and run Effect`)
 }
 
