@@ -1,6 +1,6 @@
 /** The cache as the `KeyValueStore` of Effect. */
 import { Effect, Layer, Option, Result, Stream } from "effect"
-import * as Upstream from "effect/persistence/KeyValueStore"
+import type * as Upstream from "effect/persistence/KeyValueStore"
 import * as OptionNames from "../../api/OptionNames.js"
 import * as AdapterService from "../../cache/AdapterService.js"
 import { Invalid } from "../../cache/CacheError.js"
@@ -8,6 +8,7 @@ import type { RaftCache, Service, Value, WriteError } from "../../cache/CacheSer
 import * as Keys from "../../cache/Keys.js"
 import type { Transaction } from "../../cache/Transaction.js"
 import { transaction } from "../../cache/Transaction.js"
+import { loadKeyValueStore } from "../../effect/Persistence.js"
 
 /** Options of a store that keeps its entries in the cache. */
 export interface StoreOptions {
@@ -23,12 +24,15 @@ type Request<A> = Effect.Effect<A, WriteError, RaftCache>
 
 const bytesOf = Option.map(({ value }: { readonly value: Uint8Array }) => value)
 
-const makeStore = (cache: Service, prefix: string): Upstream.KeyValueStore => {
+const makeStore = (
+  { KeyValueStoreError, make }: typeof Upstream,
+  cache: Service,
+  prefix: string
+): Upstream.KeyValueStore => {
   const run = <A>(method: string, request: Request<A>, where?: { readonly key: string }) =>
     Effect.mapError(
       AdapterService.provideAtNode(cache)(request),
-      (cause) =>
-        new Upstream.KeyValueStoreError({ method, ...where, message: cause.message, cause })
+      (cause) => new KeyValueStoreError({ method, ...where, message: cause.message, cause })
     )
   const runAt = <A>(method: string, key: string, request: (name: string) => Request<A>) =>
     typeof key === "string"
@@ -44,7 +48,7 @@ const makeStore = (cache: Service, prefix: string): Upstream.KeyValueStore => {
           return Result.succeed(Option.getOrUndefined(changed))
         }))
   const keys = Stream.map(Keys.withPrefix(prefix), (name) => name.slice(prefix.length))
-  return Upstream.make({
+  return make({
     get: (key) => Effect.map(runAt("get", key, cache.get), Option.getOrUndefined),
     getUint8Array: (key) =>
       Effect.map(
@@ -74,13 +78,12 @@ const makeStore = (cache: Service, prefix: string): Upstream.KeyValueStore => {
 export const layerKeyValueStore = (
   options: StoreOptions
 ): Layer.Layer<Upstream.KeyValueStore, Invalid, RaftCache> =>
-  Layer.effect(
-    Upstream.KeyValueStore,
-    Effect.gen(function*() {
-      const message = typeof options?.prefix === "string"
-        ? OptionNames.mistakeIn("layerKeyValueStore", options, ["prefix"])
-        : NO_OPTIONS
-      if (message !== undefined) return yield* new Invalid({ message })
-      return makeStore(yield* AdapterService.patient, options.prefix)
-    })
-  )
+  Layer.unwrap(Effect.gen(function*() {
+    const message = typeof options?.prefix === "string"
+      ? OptionNames.mistakeIn("layerKeyValueStore", options, ["prefix"])
+      : NO_OPTIONS
+    if (message !== undefined) return yield* new Invalid({ message })
+    const upstream = yield* Effect.promise(loadKeyValueStore)
+    const store = makeStore(upstream, yield* AdapterService.patient, options.prefix)
+    return Layer.succeed(upstream.KeyValueStore, store)
+  }))

@@ -1,10 +1,13 @@
 /**
  * Stores the messages of Effect Cluster in the cache (StoredRequest.ts).
  */
-import { Duration, Effect, Layer, Option, Result, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Option, Result, Stream } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
+import { WithTransaction } from "effect/cluster/ClusterSchema"
+import type { OutgoingRequest } from "effect/cluster/Message"
 import * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Snowflake from "effect/cluster/Snowflake"
+import type * as Rpc from "effect/rpc/Rpc"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/Api.js"
 import * as MessageInbox from "./MessageInbox.js"
@@ -33,6 +36,15 @@ const CONCURRENCY = 64
 const NO_TRANSACTIONS = "layerMessageStorage of raftcache refuses a request or an activity with " +
   "ClusterSchema.WithTransaction, because it cannot undo the writes of a handler. Remove the " +
   "annotation and make the handler idempotent, or use SqlMessageStorage"
+
+/**
+ * Whether the caller learns at once that its request needs a transaction. An activity is stored,
+ * and refused by its runner: a defect would end its workflow for ever, which can go on instead when
+ * the annotation is gone.
+ */
+const isRefused = <R extends Rpc.Any>({ annotations, envelope }: OutgoingRequest<R>): boolean =>
+  Context.get(annotations, WithTransaction) &&
+  !envelope.address.entityType.startsWith(WorkflowRetention.WORKFLOW)
 
 /** Effect Cluster tries a refused reply or activity again and again, and logs nothing. */
 const reportTooLarge = (error: RaftCache.WriteError | RaftCache.Undecodable) =>
@@ -241,6 +253,11 @@ export const layerMessageStorage = (
         StoredRequest.tableOf(checked.prefix),
         checked.keepFinished ?? Infinity
       ).pipe(patiently, Effect.forkScoped)
-      return yield* MessageStorage.makeEncoded(yield* makeEncoded(checked))
+      const storage = yield* MessageStorage.makeEncoded(yield* makeEncoded(checked))
+      return MessageStorage.MessageStorage.of({
+        ...storage,
+        saveRequest: (message) =>
+          isRefused(message) ? Effect.die(new Error(NO_TRANSACTIONS)) : storage.saveRequest(message)
+      })
     })
   ).pipe(Layer.provide(Snowflake.layerGenerator))

@@ -184,15 +184,24 @@ describe("Effect Cluster on the cache", () => {
       ))
     ))
 
-  it.live("refuses a request with a transaction, and keeps it for a runner without", () =>
+  const Atomic = Entity.make("Counter", [Add.annotate(ClusterSchema.WithTransaction, true)])
+
+  it.live("refuses a request with a transaction in its caller, and does not store it", () =>
     Effect.gen(function*() {
-      const Atomic = Entity.make("Counter", [Add.annotate(ClusterSchema.WithTransaction, true)])
+      const call = Effect.flatMap(Atomic.client, (client) => client("a").Add({ id: "1", by: 2 }))
+      const cause = yield* Effect.flip(Effect.sandbox(call))
+      assert.match(Cause.pretty(cause), /WithTransaction, because .* Remove the annotation/)
+      assert.strictEqual(yield* (yield* Counter.client)("a").Add({ id: "1", by: 100 }), 100)
+    }).pipe(Effect.provide(Layer.provideMerge(counters, cluster)), Effect.provide(layerCache)))
+
+  it.live("keeps a request that only its runner gives a transaction, for a runner without", () =>
+    Effect.gen(function*() {
       const outcome = yield* Deferred.make<string>()
       const logger = Logger.make(({ cause }) => {
         if (Cause.hasDies(cause)) Deferred.doneUnsafe(outcome, Effect.succeed(Cause.pretty(cause)))
       })
       const atomic = Atomic.toLayer({ Add: () => Effect.as(Deferred.succeed(outcome, "ran"), 0) })
-      const message = yield* Atomic.client.pipe(
+      const message = yield* Counter.client.pipe(
         Effect.flatMap((client) => client("a").Add({ id: "1", by: 2 }, { discard: true })),
         Effect.andThen(Deferred.await(outcome)),
         Effect.provide(Layer.provide(Layer.provideMerge(atomic, cluster), Logger.layer([logger])))

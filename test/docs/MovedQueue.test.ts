@@ -1,9 +1,16 @@
-/** The keys and values are those that raftcache 0.12.0 has written with Effect 3. */
-import { Effect, Layer, Schema } from "effect"
+/** The recipe of docs/upgrades.md for queues, on the keys that 0.12.0 has written with Effect 3. */
+import { Effect, Layer, Schema, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
-import { Keys, layerRedis, Lease, RaftCache } from "raftcache"
 import { expect, test } from "vitest"
-import { moveQueue, wasFinished } from "./queues.mjs"
+import { Keys, layerRedis, Lease, RaftCache } from "../../src/index.js"
+import { recipeOf } from "./Upgrades.js"
+
+type Recipe = Record<
+  "moveQueue" | "wasFinished",
+  (...given: Array<unknown>) => Effect.Effect<any, Error, RaftCache.RaftCache>
+>
+
+const { moveQueue, wasFinished } = await recipeOf<Recipe>("Queues")
 
 const schema = Schema.Struct({ to: Schema.String })
 
@@ -15,9 +22,15 @@ const layer = PersistedQueue.layer.pipe(
   Layer.provideMerge(RaftCache.layerMemory)
 )
 
-const run = (body) => Effect.runPromise(Effect.provide(Effect.scoped(Effect.gen(body)), layer))
+const run = (
+  body: () => Generator<
+    Effect.Effect<unknown, unknown, Layer.Success<typeof layer> | Scope.Scope>,
+    void,
+    never
+  >
+) => Effect.runPromise(Effect.provide(Effect.scoped(Effect.gen(body)), layer))
 
-const store = (id, element, attempts = 0) =>
+const store = (id: string, element: unknown, attempts = 0) =>
   RaftCache.command([
     "SET",
     `queues:item:mail%3Aout:${id}`,
@@ -25,15 +38,17 @@ const store = (id, element, attempts = 0) =>
   ])
 
 /** Takes all elements, and returns them with their ids. */
-const drain = Effect.fnUntraced(function*(queue) {
-  yield* queue.offer({ to: "" }, { id: "last" })
-  const taken = []
-  for (;;) {
-    const [id, element] = yield* queue.take((element, { id }) => Effect.succeed([id, element]))
-    if (id === "last") return taken
-    taken.push([id, element])
+const drain = Effect.fnUntraced(
+  function*(queue: PersistedQueue.PersistedQueue<typeof schema.Type>) {
+    yield* queue.offer({ to: "" }, { id: "last" })
+    const taken = []
+    for (;;) {
+      const [id, element] = yield* queue.take((element, { id }) => Effect.succeed([id, element]))
+      if (id === "last") return taken
+      taken.push([id, element])
+    }
   }
-})
+)
 
 test("moves waiting, failed and held elements in their order, and no others", () =>
   run(function*() {
@@ -52,7 +67,10 @@ test("moves an element once, also after a crash and in two processes", () =>
   run(function*() {
     yield* Effect.all([store("a", { to: "ann" }), store("b", { to: "bob" })])
     const queue = yield* PersistedQueue.make(old)
-    const crashing = { offer: (...given) => Effect.andThen(queue.offer(...given), Effect.fail("")) }
+    const crashing = {
+      offer: (...given: Parameters<typeof queue.offer>) =>
+        Effect.andThen(queue.offer(...given), Effect.fail(""))
+    }
     yield* Effect.flip(moveQueue(old, crashing))
     expect(yield* queue.take(Effect.succeed)).toEqual({ to: "ann" })
     const [one, other] = yield* Effect.replicateEffect(moveQueue(old, queue), 2, { concurrency: 2 })
