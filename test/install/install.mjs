@@ -184,7 +184,10 @@ const runMember = async (folder, code) => {
   rmSync(join(folder, "data"), { recursive: true, force: true })
   const running = execute(process.execPath, ["app.mjs", "n1"], { cwd: folder, timeout: 60_000 })
   running.child.stdout.on("data", (text) => text.includes("made visit") && running.child.kill())
-  assert.match((await running).stdout, /n1 made visit 1/)
+  // `runMain` of Effect exits with 130 after a signal.
+  const { code: exitCode = 0, stdout } = await running.catch((error) => error)
+  assert.match(stdout, /n1 made visit 1/)
+  assert.equal(exitCode, code.includes("runMain") ? 130 : 0)
 }
 
 const runTest = async (folder, code) => {
