@@ -9,14 +9,16 @@ import { PATIENT } from "../Patient.js"
 import { freePorts } from "../process/Cluster.js"
 import { recipeOf } from "./Upgrades.js"
 
-type Any = Schema.Codec<any, unknown>
+type Any = Schema.Codec<unknown, unknown>
 
 type Schemas =
   & Record<"Duration3" | "Uint8Array3", Any>
   & Record<"Either3" | "Exit3" | "UndefinedOr3", (...of: Array<Any>) => Any>
 
 const { Duration3, Either3, Exit3, Uint8Array3, UndefinedOr3 } = await recipeOf<Schemas>("Schemas")
-const { classKey3 } = await recipeOf("Object ids")
+const { classKey3 } = await recipeOf<Record<"classKey3", (name: string) => (id: object) => string>>(
+  "Object ids"
+)
 
 const { Array: List, Int, String: Text, Struct } = Schema
 
@@ -84,7 +86,10 @@ describe("a state machine", () => {
       snapshot: (total) => [total],
       restore: ([total]) => total!
     })
-  const [Old, Plain] = [machineOf(Duration3), machineOf(Schema.Duration)]
+  const [Old, Plain] = [
+    machineOf(Duration3 as Schema.Codec<Duration.Duration, unknown>),
+    machineOf(Schema.Duration)
+  ]
   const filesOf = (folder: string) =>
     readdirSync(folder, { withFileTypes: true }).filter((each) => each.isFile())
       .map(({ name }) => [name, readFileSync(join(folder, name))])

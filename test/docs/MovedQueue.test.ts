@@ -7,7 +7,7 @@ import { recipeOf } from "./Upgrades.js"
 
 type Recipe = Record<
   "moveQueue" | "wasFinished",
-  (...given: Array<unknown>) => Effect.Effect<any, Error, RaftCache.RaftCache>
+  (...given: Array<unknown>) => Effect.Effect<number, Error, RaftCache.RaftCache>
 >
 
 const { moveQueue, wasFinished } = await recipeOf<Recipe>("Queues")

@@ -3,7 +3,7 @@ import { join } from "node:path"
 import { read, root } from "./Markdown.js"
 
 /** Imports the first program in a section of docs/upgrades.md. It uses the sources. */
-export const recipeOf = async <Exports = any>(section: string): Promise<Exports> => {
+export const recipeOf = async <Exports>(section: string): Promise<Exports> => {
   const [, text = ""] = read("docs/upgrades.md").split(`\n### ${section}\n`)
   const [, code = ""] = /^```js\n([^]*?)^```/m.exec(text) ?? []
   // Within the project, so that the program gets the Effect of the test.

@@ -2,6 +2,7 @@
 import {
   Cause,
   Clock,
+  Data,
   Deferred,
   Duration,
   Effect,
@@ -20,6 +21,8 @@ import { RaftCache, StateMachine } from "../../src/index.js"
 import { ClusterTest } from "../../src/testing/effect/index.js"
 
 const visit = RaftCache.RaftCache.use((cache) => cache.increment("visits"))
+
+class Failure extends Data.TaggedError("Failure")<{ readonly message: string }> {}
 
 const PEERS = "n1=10.0.0.1:7101,n2=10.0.0.2:7101,n3=10.0.0.3:7101"
 
@@ -50,7 +53,7 @@ describe("run", () => {
   })
 
   it("fails with the error of the test and its seed", () =>
-    expect(ClusterTest.run({ seeds: [3, 4] }, Effect.fail(new Error("no"))))
+    expect(ClusterTest.run({ seeds: [3, 4] }, Effect.fail(new Failure({ message: "no" }))))
       .rejects.toThrow(/^no\n\nSeed 3/))
 
   it("runs the application in each client, and fails if that fails", async () => {
@@ -63,7 +66,7 @@ describe("run", () => {
       )
     )
     expect(seen).toEqual(["start", "start", "end 1", "start"])
-    const application = Layer.effectDiscard(Effect.fail(new Error("broken")))
+    const application = Layer.effectDiscard(Effect.fail(new Failure({ message: "broken" })))
     await expect(ClusterTest.run({ application }, Effect.never)).rejects.toThrow(/^broken/)
   })
 
@@ -154,8 +157,9 @@ describe.each(["n1", "c1"])("a program on %s", (name) => {
 describe("layer", () => {
   const exitOf = <A, E>(test: Effect.Effect<A, E, ClusterTest.ClusterTest>, seed = 7) =>
     test.pipe(
-      Effect.provide(ClusterTest.layer({ seed, timeLimit: "5s" })),
-      Effect.provide(TestClock.layer()),
+      Effect.provide(
+        Layer.provide(ClusterTest.layer({ seed, timeLimit: "5s" }), TestClock.layer())
+      ),
       Effect.runPromiseExit
     )
   const textOf = (exit: Exit.Exit<unknown, unknown>) =>

@@ -1,5 +1,5 @@
 /** Makes the calls of ../entrances/Calls.ts through `raftcache`. */
-import type { Layer } from "effect"
+import { Layer } from "effect"
 import { Duration, Effect, Result, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { Keys, Lease, RaftCache } from "../../src/index.js"
@@ -38,6 +38,5 @@ export const withEntrance = <A>(
 ): Promise<A> =>
   Effect.runPromise(makeEntrance.pipe(
     Effect.flatMap((entrance) => Effect.promise(() => use(entrance))),
-    Effect.provide(layer),
-    Effect.provide(TestClock.layer())
+    Effect.provide(Layer.provideMerge(layer, TestClock.layer()))
   ))

@@ -64,7 +64,10 @@ it("layerMemory of Effect 4 logs to the loggers of the application", async () =>
   const load = () => Effect.succeed({ run: () => {} })
   await RaftCache.cached({ prefix: "row:", ttl: "5 minutes", load }).get(1).pipe(
     Effect.provide(RaftCache.layerMemory),
-    Effect.provide(Logger.layer([Logger.make(({ message }) => void lines.push(message))])),
+    Effect.provideService(
+      Logger.CurrentLoggers,
+      new Set([Logger.make(({ message }) => void lines.push(message))])
+    ),
     Effect.runPromise
   )
   assert.include(String(lines), "not stored")
@@ -74,7 +77,7 @@ it("a client takes its options from the configuration", async () => {
   const layer = RaftCache.layerClientConfig({ at: Config.Redacted("CACHE_AT") })
   const run = (variables: object) =>
     Effect.provide(RaftCache.command(["INCR", "n"]), layer).pipe(
-      Effect.provide(ConfigProvider.layer(ConfigProvider.fromUnknown(variables))),
+      Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromUnknown(variables)),
       Effect.runPromise
     )
   assert.strictEqual(await run({ CACHE_AT: await serve() }), 1)

@@ -192,7 +192,7 @@ describe("Effect Cluster on the cache", () => {
       const cause = yield* Effect.flip(Effect.sandbox(call))
       assert.match(Cause.pretty(cause), /WithTransaction, because .* Remove the annotation/)
       assert.strictEqual(yield* (yield* Counter.client)("a").Add({ id: "1", by: 100 }), 100)
-    }).pipe(Effect.provide(Layer.provideMerge(counters, cluster)), Effect.provide(layerCache)))
+    }).pipe(Effect.provide(Layer.provideMerge(counters, cluster).pipe(Layer.provide(layerCache)))))
 
   it.live("keeps a request that only its runner gives a transaction, for a runner without", () =>
     Effect.gen(function*() {
