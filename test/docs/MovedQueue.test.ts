@@ -74,7 +74,7 @@ test("moves an element once, also after a crash and in two processes", () =>
     yield* Effect.flip(moveQueue(old, crashing))
     expect(yield* queue.take(Effect.succeed)).toEqual({ to: "ann" })
     const [one, other] = yield* Effect.replicateEffect(moveQueue(old, queue), 2, { concurrency: 2 })
-    expect(one + other).toBe(2)
+    expect(one! + other!).toBe(2)
     expect(yield* drain(queue)).toEqual([["b", { to: "bob" }]])
   }))
 

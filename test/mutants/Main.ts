@@ -158,7 +158,7 @@ export const summarize = (verdicts: ReadonlyMap<string, Verdict>, chosen: number
   if (lost.length > 0) console.log(`The simulator has not found these: ${lost.join()}`)
   if (lost.length + idsOf("TestMisses").length > 0) {
     console.log(
-      "A harmful mutant is never retired: name a test that fails with it " +
+      "A harmful edit needs a test that fails with it. Name one in its row " +
         "(docs/contributing/mutants.md)."
     )
   }

@@ -7,7 +7,7 @@ const root = join(import.meta.dirname, "../..")
 
 it("a named test fails only if it has run, and only while the edit is applied", () =>
   withTestRunner(root, async (run) => {
-    const mutant = mutants.find(({ id }) => id === "V13")!
+    const mutant = mutants.find(({ id }) => id === "V14")!
     const test = mutant.test!
     expect(await run([test], mutant)).toMatchObject([{ _tag: "Failed" }])
     expect(await run([test], { ...mutant, replace: "(" })).toMatchObject([{ _tag: "NotRun" }])

@@ -41,7 +41,7 @@ export const withTestRunner = async <A>(
     edits.clear()
     if (mutant) edits.set(join(root, "src", mutant.file), edited(root, mutant))
     invalidate()
-    vitest.setGlobalTestNamePattern(`(^| )(${tests.map(({ name }) => escaped(name)).join("|")})$`)
+    vitest.setGlobalTestNamePattern(`(^| )(${tests.map(({ name }) => patternOf(name)).join("|")})$`)
     const files = [...new Set(tests.map(pathOf))].filter(existsSync)
     // A run that breaks off would return the results of the previous one.
     vitest.state.filesMap.clear()
@@ -63,7 +63,8 @@ export const withTestRunner = async <A>(
   }
 }
 
-const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")
+/** Vitest has " > " after the name of a suite, where a mutant has a space. */
+const patternOf = (name: string): string => RegExp.escape(name).replaceAll("\\x20", "(?: > | )")
 
 const withinLimit = <A>(what: string, running: Promise<A>): Promise<A> =>
   new Promise((resolve, reject) => {
