@@ -13,7 +13,7 @@
  */
 import { availableParallelism } from "node:os"
 import { fileURLToPath } from "node:url"
-import { defineConfig } from "vitest/config"
+import { defineConfig, type Plugin } from "vitest/config"
 import { pageBundle } from "./scripts/page.mjs"
 
 const MEDIUM_TESTS = "test/**/*.medium.test.ts"
@@ -35,10 +35,15 @@ const WORKERS_LIMIT = 4
 /** One more than cores: processes are waited for, and files are loaded, while another runs. */
 const WORKERS = Math.min(availableParallelism() + 1, WORKERS_LIMIT)
 
+const isPageBundle = (id: string): boolean => id.endsWith("/src/sim/report/PageBundle.ts")
+
 /** Loads the module that the build generates: unit tests run the sources without a build. */
-const page = {
+const page: Plugin = {
   name: "page",
-  load: (id: string) => id.endsWith("/src/sim/report/PageBundle.ts") ? pageBundle() : undefined
+  load: (id) => isPageBundle(id) ? pageBundle() : undefined,
+  // The cache of modules would not notice a change of the page's sources.
+  configureVitest: ({ defineCacheKeyGenerator }) =>
+    defineCacheKeyGenerator(({ id }) => isPageBundle(id) ? false : undefined)
 }
 
 const restoredStorage = {

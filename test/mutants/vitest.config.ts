@@ -3,5 +3,6 @@ import { mergeConfig } from "vitest/config"
 import { quick } from "../../vitest.config.js"
 
 export default mergeConfig(quick, {
-  test: { isolate: false, fileParallelism: false, reporters: [{}] }
+  // The cache of modules goes by the file on disk, so it would hide an edit, or keep it.
+  test: { fsModuleCache: false, isolate: false, fileParallelism: false, reporters: [{}] }
 })
