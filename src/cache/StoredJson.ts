@@ -8,6 +8,7 @@
  */
 import { Effect, Equal, Predicate, Result } from "effect"
 import { isDeepStrictEqual } from "node:util"
+import * as OlderEffect from "../api/OlderEffect.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import { typeOf } from "./CallOptions.js"
@@ -48,7 +49,7 @@ const survival = (written: unknown, read: unknown): boolean | object => {
     if (!Predicate.isObjectKeyword(json)) return json !== null && Predicate.isObjectKeyword(read)
     if (Predicate.hasProperty(read, "toJSON")) return true
     // The `toJSON` of Effect's data types, such as `HashMap`, only describes them.
-    return Equal.isEqual(written) ? false : json
+    return Equal.isEqual(written) || OlderEffect.hasType(written, "Equal") ? false : json
   }
   const hasFields = Array.isArray(written) || typeOf(written) === "Object"
   return hasFields ? written : isDeepStrictEqual(written, read)

@@ -7,6 +7,7 @@
  * such as `HashMap`, count as immutable.
  */
 import { Option, Result } from "effect"
+import * as OlderEffect from "../api/OlderEffect.js"
 
 const tagOf = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
 
@@ -16,19 +17,18 @@ const depthOf = (value: object): number => {
   return prototype === null ? 0 : 1 + depthOf(prototype)
 }
 
+const isWrapper = (value: object): boolean =>
+  Option.isOption(value) || Result.isResult(value) ||
+  OlderEffect.hasType(value, "Option") || OlderEffect.hasType(value, "Either")
+
 /** Returns a copy that still has the items of `original`; undefined if that is immutable. */
 const shallow = (original: object): object | undefined => {
   if (Buffer.isBuffer(original)) return Buffer.from(original)
   if (tagOf(original) === "Uint8Array") return (original as Uint8Array).slice()
   if (Object.isFrozen(original)) return undefined
   if (Array.isArray(original)) return original.slice()
-  if (Option.isOption(original)) {
-    return Option.isSome(original) ? Option.some(original.value) : undefined
-  }
-  if (Result.isResult(original)) {
-    return Result.isSuccess(original)
-      ? Result.succeed(original.success)
-      : Result.fail(original.failure)
+  if (isWrapper(original) && Object.keys(original).length > 0) {
+    return Object.assign(Object.create(Object.getPrototypeOf(original)), original)
   }
   // Compare no prototypes: in a sandbox such as Jest's, each built-in class exists twice.
   const depth = depthOf(original)

@@ -4,6 +4,7 @@ import { Duration, Effect, Exit, Layer, Option, Result, Schema } from "effect"
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { RaftCache, StateMachine } from "../../src/index.js"
+import { json, openMemory } from "../../src/promise/index.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 import { PATIENT } from "../Patient.js"
 import { freePorts } from "../process/Cluster.js"
@@ -13,9 +14,11 @@ type Any = Schema.Codec<unknown, unknown>
 
 type Schemas =
   & Record<"Duration3" | "Uint8Array3", Any>
-  & Record<"Either3" | "Exit3" | "UndefinedOr3", (...of: Array<Any>) => Any>
+  & Record<"Either3" | "Exit3" | "Omitted3" | "UndefinedOr3", (...of: Array<Any>) => Any>
 
-const { Duration3, Either3, Exit3, Uint8Array3, UndefinedOr3 } = await recipeOf<Schemas>("Schemas")
+const { Duration3, Either3, Exit3, Omitted3, Uint8Array3, UndefinedOr3 } = await recipeOf<Schemas>(
+  "Schemas"
+)
 const { classKey3 } = await recipeOf<Record<"classKey3", (name: string) => (id: object) => string>>(
   "Object ids"
 )
@@ -43,6 +46,18 @@ describe("a schema of the recipe", () => {
       `[{"_tag":"Success","value":1},{"_tag":"Failure","cause":{"_tag":"Fail","error":"no"}}]`,
       [Exit.succeed(1), Exit.fail("no")]
     ],
+    ["Exit of void", Exit3(Omitted3(Schema.Void), Text), `{"_tag":"Success"}`, Exit.void],
+    ["Either of void", Either3(Omitted3(Schema.Void), Text), `{"_tag":"Right"}`, Result.void],
+    [
+      "OptionFromUndefinedOr",
+      List(Struct({ note: Omitted3(Schema.OptionFromUndefinedOr(Text)) })),
+      `[{},{"note":"a"}]`,
+      [{ note: Option.none() }, { note: Option.some("a") }]
+    ],
+    ["NullishOr", List(Struct({ note: UndefinedOr3(Schema.NullOr(Text)) })), `[{},{"note":null}]`, [
+      {},
+      { note: null }
+    ]],
     ["UndefinedOr", List(Struct({ note: UndefinedOr3(Text) })), `[{},{"note":"a"}]`, [
       {},
       { note: "a" }
@@ -67,13 +82,24 @@ describe("a schema of the recipe", () => {
 
 it.effect("the key of the recipe is the old text of an id", () =>
   Effect.gen(function*() {
-    class UserId extends Schema.Class<UserId>("UserId")({ shop: Text, user: Int }) {}
+    class UserId
+      extends Schema.Class<UserId>("UserId")({ shop: Text, user: Int, page: Schema.optional(Int) })
+    {}
     const key = classKey3("UserId")
     const users = RaftCache.cached({ prefix: "u:", ttl: "1h", key, load: () => Effect.succeed(1) })
     yield* users.refresh(new UserId({ shop: "a", user: 7 }))
-    const [stored] = yield* RaftCache.getMany([`u:UserId({ "shop": "a", "user": 7 })`])
+    const [stored] = yield* RaftCache.getMany([
+      `u:UserId({ "shop": "a", "user": 7, "page": undefined })`
+    ])
     assert.isTrue(Option.isSome(stored!))
   }).pipe(Effect.provide(RaftCache.layerMemory)))
+
+it("raftcache/promise refuses a value of Effect 3 that JSON only describes", async () => {
+  const some = { [Symbol.for("effect/Equal")]: () => true, toJSON: () => ({ _id: "Option" }) }
+  await using cache = await openMemory()
+  const refusal = await cache.collection(json(), { prefix: "a:" }).set("1", { some }).catch(String)
+  assert.include(refusal, "would not be read back from JSON")
+})
 
 describe("a state machine", () => {
   const machineOf = (schema: Schema.Codec<Duration.Duration, unknown>) =>

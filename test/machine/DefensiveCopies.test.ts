@@ -24,6 +24,15 @@ describe("a copy", () => {
     }
   )
 
+  it.each(["Option", "Either"])("is made of the contents of an %s of an older Effect", (type) => {
+    const original = Object.assign(Object.create({ [Symbol.for(`effect/${type}`)]: {} }), {
+      value: [2, 1]
+    })
+    copy(original).value.sort()
+    assert.deepStrictEqual(copy(original), original)
+    assert.deepStrictEqual(original.value, [2, 1])
+  })
+
   it("equals its original, and shares no mutable container with it", () => {
     const original = make()
     const copied = copy(original)

@@ -55,6 +55,16 @@ const reportTooLarge = (error: RaftCache.WriteError | RaftCache.Undecodable) =>
     )
     : Effect.void
 
+/** Effect Cluster logs nothing either if it ends a request whose payload its schema refuses. */
+const reportMalformed = ({ requestKey }: Table, reply: StoredRequest.Reply) =>
+  reply._tag === "WithExit" && reply.exit._tag === "Failure" &&
+    JSON.stringify(reply.exit).includes("MalformedMessage")
+    ? Effect.logError(
+      `Effect Cluster cannot decode the request in the key ${requestKey(reply.requestId)}, and ` +
+        "has ended it without its handler. Correct the schema of its payload, and send it again"
+    )
+    : Effect.void
+
 const save = (table: Table, request: Request) =>
   RaftCache.transaction((tx) =>
     Result.gen(function*() {
@@ -63,8 +73,7 @@ const save = (table: Table, request: Request) =>
         ? table.requests.in(tx).get(requestId)
         : StoredRequest.find(table, tx, table.idKey(primaryKey))
       if (Option.isSome(known)) {
-        const called = WorkflowRetention.withCaller(known.value, request)
-        if (called !== known.value) StoredRequest.write(table, tx, called, Infinity)
+        WorkflowRetention.addCall(table, tx, known.value, request)
         return MessageStorage.SaveResultEncoded.Duplicate({
           originalId: Snowflake.Snowflake(known.value.envelope.requestId),
           lastReceivedReply: Option.fromNullishOr(known.value.replies.at(-1))
@@ -188,7 +197,9 @@ export const makeEncoded = (
             (request) => Result.succeed(StoredRequest.withMessage(request, envelope))
           )).pipe(Effect.as(MessageStorage.SaveResultEncoded.Success())),
       saveReply: (reply) =>
-        run(update(reply.requestId, (request) => StoredRequest.withReply(request, reply))),
+        run(update(reply.requestId, (request) => StoredRequest.withReply(request, reply))).pipe(
+          Effect.tap(reportMalformed(table, reply))
+        ),
       clearReplies: (id, { expectedReplyId } = {}) =>
         run(
           update(

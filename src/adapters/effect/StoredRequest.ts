@@ -7,7 +7,6 @@ import type * as Envelope from "effect/cluster/Envelope"
 import type * as MessageStorage from "effect/cluster/MessageStorage"
 import * as RaftCache from "../../cache/Api.js"
 import * as CollectionCalls from "../../cache/CollectionCalls.js"
-import * as StoredJson from "../../cache/StoredJson.js"
 import * as Names from "./Names.js"
 
 export type Message = Envelope.Encoded
@@ -27,10 +26,10 @@ export interface Request {
   /** Further messages about the request: the last confirmation of a reply, and interruptions. */
   readonly more: ReadonlyArray<Message>
   /**
-   * Only for the run of a workflow: the primary keys of the runs that have called it besides the
-   * one in its payload, until those runs end (WorkflowRetention.ts).
+   * Only for the run of a workflow: the number of runs that have called it besides the one in its
+   * payload, and have not ended (WorkflowRetention.ts).
    */
-  readonly callers?: ReadonlyArray<string>
+  readonly callers?: number
 }
 
 /** Where the requests are in the cache. */
@@ -42,9 +41,29 @@ export interface Table {
   readonly idKey: (primaryKey: string) => string
 }
 
+const withValue = (reply: Reply): Reply =>
+  reply._tag === "WithExit" && reply.exit._tag === "Success"
+    ? { ...reply, exit: { ...reply.exit, value: reply.exit.value ?? null } }
+    : reply
+
+/** Earlier releases have left out a payload or a result that is `void`, where Effect needs null. */
+const decode = (data: unknown): Result.Result<Request, string> =>
+  Result.try({
+    try: () => {
+      const { envelope, replies } = data as Request
+      const payload = envelope.payload ?? null
+      return {
+        ...data as Request,
+        envelope: { ...envelope, payload },
+        replies: replies.map(withValue)
+      }
+    },
+    catch: () => "it is not a request of Effect Cluster"
+  })
+
 export const tableOf = (prefix: string): Table => ({
   requests: CollectionCalls.fromConverter(
-    CollectionCalls.converterOf(StoredJson.unchecked<Request>, undefined, {
+    CollectionCalls.converterOf(() => ({ encode: Result.succeed, decode }), undefined, {
       prefix: `${prefix}request:`
     })
   ),

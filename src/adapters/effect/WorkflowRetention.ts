@@ -10,7 +10,7 @@
  *
  * The names and payloads are those of `ClusterWorkflowEngine`.
  */
-import { Array, Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
+import { Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
 import * as RaftCache from "../../cache/Api.js"
 import * as Keys from "../../cache/Keys.js"
 import type { Request, Table } from "./StoredRequest.js"
@@ -48,17 +48,28 @@ const parentOf = (run: Request): string | undefined => {
     : `${WORKFLOW}${fieldOf(parent, "workflowName")}/${fieldOf(parent, "executionId")}${RUN}`
 }
 
+/** The end of the key of a call, with the id of the child's request. Its value is that id. */
+const CALL = /\/run\/called\/(\d+)$/
+
 /**
- * Adds the caller of `duplicate` to the stored run, which names only its first caller. Effect's own
- * requests with the tag `parent` would not do: it sends none for a child that has already ended, or
- * whose result is discarded. Those callers also start the child again if it has expired.
+ * Records that the parent of `duplicate` has called the stored run, which names only its first
+ * caller. Effect's own requests with the tag `parent` would not do: it sends none for a child that
+ * has already ended, or whose result is discarded. Those callers also start the child again if it
+ * has expired. Each call is a key of its own, because a child may have thousands.
  */
-export const withCaller = (stored: Request, duplicate: Request): Request => {
+export const addCall = (
+  table: Table,
+  tx: RaftCache.Transaction,
+  stored: Request,
+  duplicate: Request
+): void => {
   const caller = isOfWorkflow(duplicate) ? parentOf(duplicate) : undefined
-  const { callers = [] } = stored
-  return caller === undefined || caller === parentOf(stored) || callers.includes(caller)
-    ? stored
-    : { ...stored, callers: [...callers, caller] }
+  if (caller === undefined || caller === parentOf(stored)) return
+  const { callers = 0, envelope: { requestId } } = stored
+  const key = table.idKey(`${caller}called/${requestId}`)
+  if (Option.isSome(tx.get(key))) return
+  tx.set(key, requestId)
+  StoredRequest.write(table, tx, { ...stored, callers: callers + 1 }, Infinity)
 }
 
 const hasEnded = ({ replies }: Request): boolean => {
@@ -79,38 +90,28 @@ const findUser = (table: Table, tx: RaftCache.Transaction, request: Request) =>
       seen.add(next)
       const run: Option.Option<Request> = yield* StoredRequest.find(table, tx, table.idKey(next))
       if (Option.isNone(run)) break
-      if (!hasEnded(run.value) || run.value.callers?.length) return table.idKey(next)
+      if (!hasEnded(run.value) || run.value.callers) return table.idKey(next)
       next = parentOf(run.value)
     }
     return undefined
   })
 
-/**
- * Removes the callers that have ended from a run, and returns the key of one that remains. They are
- * read outside of the transaction, in which a client would fetch them one by one.
- */
-const pruneCallers = Effect.fnUntraced(function*(table: Table, idKey: string) {
-  const id = Option.getOrUndefined(yield* RaftCache.RaftCache.use(({ get }) => get(idKey)))
-  if (id === undefined) return undefined
-  const callers = Option.getOrUndefined(yield* table.requests.get(id))?.callers ?? []
-  if (callers.length === 0) return undefined
-  // A caller that a stale read missed would count as ended.
-  const ids = yield* RaftCache.getMany(callers.map(table.idKey), "linearizable")
-  const runs = Array.getSomes(yield* table.requests.getMany(Array.getSomes(ids), "linearizable"))
-  const running = new Set(runs.filter((run) => !hasEnded(run)).map(({ primaryKey }) => primaryKey))
-  const ended = new Set(callers.filter((caller) => !running.has(caller)))
-  if (ended.size > 0) {
-    yield* RaftCache.transaction((tx) =>
-      Result.map(table.requests.in(tx).get(id), (found) => {
-        if (Option.isNone(found) || !found.value.callers?.some((each) => ended.has(each))) return
-        const callers = found.value.callers.filter((each) => !ended.has(each))
-        StoredRequest.write(table, tx, { ...found.value, callers }, Infinity)
-      })
-    )
-  }
-  const remaining = callers.find((caller) => running.has(caller))
-  return remaining && table.idKey(remaining)
-})
+/** Deletes a call whose caller has ended. Otherwise returns the key of the caller's id. */
+const endCall = (table: Table, key: string, childId: string) =>
+  RaftCache.transaction((tx) =>
+    Result.gen(function*() {
+      if (!Option.contains(tx.get(key), childId)) return undefined
+      const callerKey = key.replace(CALL, RUN)
+      const caller = yield* StoredRequest.find(table, tx, callerKey)
+      if (Option.exists(caller, (run) => !hasEnded(run))) return callerKey
+      tx.delete(key)
+      const child = Option.getOrUndefined(yield* table.requests.in(tx).get(childId))
+      if (child?.callers) {
+        StoredRequest.write(table, tx, { ...child, callers: child.callers - 1 }, Infinity)
+      }
+      return undefined
+    })
+  )
 
 /**
  * Removes the TTL of a finished request that a run still uses, and gives an unused one a TTL.
@@ -163,9 +164,9 @@ const follow = (table: Table, keepMillis: number) =>
     let dependencies = new Dependencies()
     const check = (key: string) =>
       Effect.gen(function*() {
-        const caller = key.endsWith(RUN) ? yield* pruneCallers(table, key) : undefined
-        const run = yield* correct(table, key, keepMillis)
-        dependencies.set(key, caller ?? (run === key ? undefined : run))
+        const [, childId] = CALL.exec(key) ?? []
+        const run = yield* childId ? endCall(table, key, childId) : correct(table, key, keepMillis)
+        dependencies.set(key, run === key ? undefined : run)
       }).pipe(Effect.catchIf(
         // Trying again would not help, and would hold up all other requests.
         ({ _tag }) => _tag === "Undecodable" || _tag === "Invalid",

@@ -1,5 +1,6 @@
 /** Options that are wrapped in `Redacted` of Effect. */
-import { Option, Predicate, Redacted } from "effect"
+import { Option, Redacted } from "effect"
+import * as OlderEffect from "../../api/OlderEffect.js"
 
 const open = Option.liftThrowable(Redacted.value<unknown>)
 
@@ -9,10 +10,10 @@ export const reveal = (given: unknown): unknown =>
 
 /**
  * Whether the value is a `Redacted` that cannot be opened. Each copy of Effect opens only its own,
- * and `raftcache/promise` has a copy. Older releases of Effect mark the type with a symbol.
+ * and `raftcache/promise` has a copy.
  */
 const isSealed = (given: unknown): boolean =>
-  Redacted.isRedacted(reveal(given)) || Predicate.hasProperty(given, Symbol.for("effect/Redacted"))
+  Redacted.isRedacted(reveal(given)) || OlderEffect.hasType(given, "Redacted")
 
 /** The error message for an option that is such a `Redacted`, or a list with one. */
 export const refusalOf = (name: string, given: unknown): string | undefined =>

@@ -1,5 +1,16 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Cause, Context, Deferred, Effect, Layer, Logger, Schema, Scope } from "effect"
+import {
+  Cause,
+  Context,
+  Deferred,
+  Effect,
+  Layer,
+  Logger,
+  Option,
+  Schema,
+  Scope,
+  Stream
+} from "effect"
 import {
   ClusterSchema,
   Entity,
@@ -16,6 +27,7 @@ import { Rpc } from "effect/rpc"
 import { TestClock } from "effect/testing"
 import { vi } from "vitest"
 import { layerMessageStorage, layerRunnerStorage } from "../../../src/adapters/effect/Cluster.js"
+import * as Keys from "../../../src/cache/Keys.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
 import * as Requests from "../../../src/cache/Requests.js"
 import * as Command from "../../../src/contract/Command.js"
@@ -183,6 +195,49 @@ describe("Effect Cluster on the cache", () => {
         layerCache
       ))
     ))
+
+  /** Stores a waiting request to the entity "a" with this payload, and runs `entity` on it. */
+  const withWaiting = (payload: unknown, entity: typeof counters, logger = Logger.make(() => {})) =>
+    Effect.gen(function*() {
+      const never = Counter.toLayer({ Add: () => Effect.never })
+      yield* Counter.client.pipe(
+        Effect.flatMap((client) => client("a").Add({ id: "1", by: 2 }, { discard: true })),
+        Effect.provide(Layer.provideMerge(never, cluster))
+      )
+      const cache = yield* RaftCache.RaftCache
+      const [key] = yield* Stream.runCollect(Keys.withPrefix("cluster:request:"))
+      const stored = JSON.parse(Option.getOrThrow(yield* cache.get(key!)))
+      yield* cache.set(
+        key!,
+        JSON.stringify({ ...stored, envelope: { ...stored.envelope, payload } })
+      )
+      yield* Layer.build(Layer.provide(Layer.provideMerge(entity, cluster), Logger.layer([logger])))
+      return key!
+    })
+
+  it.live("processes a waiting request whose payload of void was left out", () =>
+    Effect.gen(function*() {
+      const ran = yield* Deferred.make<void>()
+      const Plain = Entity.make("Counter", [Rpc.make("Add")]).annotateRpcs(
+        ClusterSchema.Persisted,
+        true
+      )
+      yield* withWaiting(
+        undefined,
+        Plain.toLayer({ Add: () => Effect.asVoid(Deferred.succeed(ran, undefined)) })
+      )
+      yield* Deferred.await(ran)
+    }).pipe(provided))
+
+  it.live("logs the key of a waiting request that cannot be decoded", () =>
+    Effect.gen(function*() {
+      const line = yield* Deferred.make<string>()
+      const logger = Logger.make(({ logLevel, message }) => {
+        if (logLevel === "Error") Deferred.doneUnsafe(line, Effect.succeed(String(message)))
+      })
+      const key = yield* withWaiting({ id: "1", by: "two" }, counters, logger)
+      assert.include(yield* Deferred.await(line), `cannot decode the request in the key ${key}`)
+    }).pipe(provided))
 
   const Atomic = Entity.make("Counter", [Add.annotate(ClusterSchema.WithTransaction, true)])
 

@@ -15,6 +15,7 @@ import {
 import type { WorkflowEngine } from "effect/workflow"
 import { Activity, DurableClock, DurableDeferred, Workflow } from "effect/workflow"
 import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.js"
+import { isFinished, tableOf } from "../../../src/adapters/effect/StoredRequest.js"
 import * as Keys from "../../../src/cache/Keys.js"
 import * as MemoryNode from "../../../src/cache/node/MemoryNode.js"
 import * as RaftCache from "../../../src/cache/RaftCache.js"
@@ -166,6 +167,11 @@ describe("a workflow in the cache", () => {
       ).pipe(Effect.map(Option.exists(Duration.isFinite)))
     )
 
+  /** Effect may wake a parent a moment after its end, so the time must not jump before that. */
+  const areWakesDone = Stream.runCollect(tableOf("c:").requests.entries()).pipe(
+    Effect.map((all) => all.every(([, it]) => it.envelope.tag !== "resume" || isFinished(it)))
+  )
+
   const Nothing = workflowOf("Nothing")
 
   /** Waits for the retention to handle all earlier writes. It handles them in order. */
@@ -199,12 +205,37 @@ describe("a workflow in the cache", () => {
       yield* start("1")
       if (isRunning) yield* start("2")
       yield* Effect.all([finish(Payment, "both"), finish(Order, "1")])
+      yield* eventually(areWakesDone)
       if (!isRunning) yield* Effect.andThen(expires(Payment, "both"), start("2"))
       yield* Effect.all([retention("1"), skip("2 hours"), retention("2")])
       assert.isTrue(Option.isSome(yield* Payment.poll(yield* Payment.executionId({ id: "both" }))))
       yield* finish(Order, "2")
       assert.strictEqual(charges, 1)
       yield* eventually(Effect.map(ttls, (all) => !all.includes(false)))
+    }))
+  })
+
+  it.live("does not grow with the number of its parents", () => {
+    const { provide } = makeRunner(
+      Layer.merge(
+        Payment.toLayer(() => Effect.void),
+        Order.toLayer(() =>
+          Effect.andThen(Payment.execute({ id: "all" }), DurableDeferred.await(Approval))
+        )
+      ),
+      forAnHour
+    )
+    return provide(Effect.gen(function*() {
+      const cache = yield* RaftCache.RaftCache
+      const run = `c:key:Workflow/Payment/${yield* Payment.executionId({ id: "all" })}/run/`
+      const lengthAfter = Effect.fnUntraced(function*(ids: ReadonlyArray<string>) {
+        for (const id of ids) yield* Order.execute({ id }, { discard: true })
+        for (const id of ids) yield* reach(Order, id, "Suspended")
+        const id = Option.getOrThrow(yield* cache.get(run))
+        return Option.getOrThrow(yield* cache.get(`c:request:${id}`)).length
+      })
+      yield* Payment.execute({ id: "all" })
+      assert.strictEqual(yield* lengthAfter(["1"]), yield* lengthAfter(["2", "3", "4"]))
     }))
   })
 
