@@ -124,8 +124,9 @@ describe("the shop", () => {
     assert.strictEqual((await shop.send("n1", "GET", "/orders/1")).status, 401)
     assert.strictEqual((await shop.send("n1", "GET", "/prices/gold")).status, 404)
     const leader = shop.programs.get(await shop.leader())!
+    // `runMain` of Effect exits with 130 after an interruption.
     for (const program of new Set([leader, ...shop.programs.values()])) {
-      assert.deepStrictEqual(await program.signal("SIGTERM"), { code: 0, signal: null })
+      assert.deepStrictEqual(await program.signal("SIGTERM"), { code: 130, signal: null })
     }
     assert.match(leader.output, /transferring leadership to n\d/)
   })

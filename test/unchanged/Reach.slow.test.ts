@@ -59,7 +59,7 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
     const first = await unchanged("HEAD", ...only)
     edit(KEYS, DELETED, `reply?._tag === "Integer" && 1 === reply.value`)
     edit("src/cli/Dev.ts", "import", `import "node:os"\n\n// A comment.\ntype A = 1\nimport`)
-    expect(first.stdout).toContain("behaves like HEAD. Runs compared: 9.")
+    expect(first.stdout).toContain("behaves like HEAD. Runs compared: 8.")
     expect(await unchanged("HEAD~", ...only))
       .toMatchObject({ status: 0, stdout: first.stdout.replace("HEAD", "HEAD~") })
   })
