@@ -40,8 +40,9 @@ describe("the bank", () => {
     assert.notStrictEqual(next, leader)
     programs.set(leader!, start(leader!))
     await Promise.all([...programs.values()].map(goOn))
+    // `runMain` of Effect exits with 130 after an interruption.
     for (const program of programs.values()) {
-      assert.strictEqual((await program.signal("SIGTERM")).code, 0, program.output)
+      assert.strictEqual((await program.signal("SIGTERM")).code, 130, program.output)
     }
   })
 
