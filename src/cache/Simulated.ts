@@ -3,7 +3,6 @@
  * (testing/promise/Seam.ts). The replaced globals of that process do not suffice, because raftcache
  * evades them on purpose (live/SystemTime.ts).
  */
-import type { Result } from "effect"
 import {
   Clock,
   Context,
@@ -18,11 +17,10 @@ import {
 import * as Simulation from "../api/Simulation.js"
 import type * as NodeOptions from "../live/NodeOptions.js"
 import * as SystemTime from "../live/SystemTime.js"
-import { VERSION } from "../live/Version.js"
 import type { ClientNetwork } from "../service/ClientNetwork.js"
 import * as SeededRandom from "../service/SeededRandom.js"
 import * as Tasks from "../service/Tasks.js"
-import { Invalid } from "./CacheError.js"
+import type { Invalid } from "./CacheError.js"
 
 /** All members but `embed` are plain functions, because the caller may have another Effect. */
 export interface Process {
@@ -114,40 +112,3 @@ export const within = <A, E>(simulated: Process, self: Layer.Layer<A, E>): Layer
       )
     )
   )
-
-const otherRelease = ({ version }: Process): Invalid =>
-  new Invalid({
-    message: `the simulation is of raftcache ${version}, and cannot run a node of ${VERSION}. ` +
-      "Install only one release"
-  })
-
-const borrowed = (simulated: Process, valid: NodeOptions.Valid) =>
-  Effect.acquireRelease(
-    Effect.tryPromise({
-      try: () => simulated.lend(valid),
-      catch: (error) => new Invalid({ message: Object(error).message })
-    }),
-    ({ close }) => Effect.promise(close)
-  )
-
-/**
- * Is `real`, unless it is built in a simulated process: then it uses the node of that machine. Each
- * bundle and each `entry` has its own copy of this package. `borrow` makes the service from the
- * parts of a node that belongs to another copy.
- */
-export const orNode = <A, E, Parts>(
-  valid: Result.Result<NodeOptions.Valid, Invalid>,
-  real: Layer.Layer<A, E>,
-  borrow: (parts: Parts, valid: NodeOptions.Valid) => Layer.Layer<never>
-): Layer.Layer<A, E | Invalid> =>
-  Layer.suspend((): Layer.Layer<A, E | Invalid> => {
-    const simulated = current()
-    if (simulated === undefined) return real
-    const node = Effect.gen(function*() {
-      if (simulated.version !== VERSION) return yield* otherRelease(simulated)
-      const options = yield* Effect.fromResult(valid)
-      if (simulated.copy === COPY) return simulated.embed(options)
-      return borrow((yield* borrowed(simulated, options)).parts as Parts, options)
-    })
-    return within(simulated, Layer.unwrap(node) as Layer.Layer<A, Invalid>)
-  })

@@ -8,7 +8,7 @@ import type { RaftCache, Service, Value, WriteError } from "../../cache/CacheSer
 import * as Keys from "../../cache/Keys.js"
 import type { Transaction } from "../../cache/Transaction.js"
 import { transaction } from "../../cache/Transaction.js"
-import { loadKeyValueStore } from "../../effect/Persistence.js"
+import { loadKeyValueStore } from "./Persistence.js"
 
 /** Options of a store that keeps its entries in the cache. */
 export interface StoreOptions {

@@ -4,10 +4,8 @@
 import { Context, Duration, Effect, Layer, Option, Result, Stream } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
 import { WithTransaction } from "effect/cluster/ClusterSchema"
-import type { OutgoingRequest } from "effect/cluster/Message"
 import * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Snowflake from "effect/cluster/Snowflake"
-import type * as Rpc from "effect/rpc/Rpc"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/Api.js"
 import * as MessageInbox from "./MessageInbox.js"
@@ -37,12 +35,17 @@ const NO_TRANSACTIONS = "layerMessageStorage of raftcache refuses a request or a
   "ClusterSchema.WithTransaction, because it cannot undo the writes of a handler. Remove the " +
   "annotation and make the handler idempotent, or use SqlMessageStorage"
 
+interface Outgoing {
+  readonly annotations: Context.Context<never>
+  readonly envelope: { readonly address: { readonly entityType: string } }
+}
+
 /**
  * Whether the caller learns at once that its request needs a transaction. An activity is stored,
  * and refused by its runner: a defect would end its workflow for ever, which can go on instead when
  * the annotation is gone.
  */
-const isRefused = <R extends Rpc.Any>({ annotations, envelope }: OutgoingRequest<R>): boolean =>
+const isRefused = ({ annotations, envelope }: Outgoing): boolean =>
   Context.get(annotations, WithTransaction) &&
   !envelope.address.entityType.startsWith(WorkflowRetention.WORKFLOW)
 
