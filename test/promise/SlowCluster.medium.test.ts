@@ -333,9 +333,13 @@ describe("with slow fsyncs", () => {
 it("a caller with a signal waits for a slow hit, and spares the source", () =>
   simulate({}, async (cluster) => {
     const leader = await cluster.leader()
-    const follower = cluster.nodes.find((node) => node !== leader)!
     const load = vi.fn<(id: number) => number>((id) => id)
-    const cache = await connect(cluster.urlOf(follower))
+    // The seed decides to which node a client moves, so this takes a client that is at a follower.
+    const clients = await Promise.all(Array.from({ length: 8 }, () => connect(cluster.url)))
+    await sleep(1_000)
+    const nodes = await Promise.all(clients.map(async (client) => (await client.status()).id))
+    const follower = nodes.find((node) => node !== leader)!
+    const cache = clients[nodes.indexOf(follower)]!
     const { get } = cache.cached({ ...OPTIONS, load })
     await get(1)
     const others = cache.cached({ ...OPTIONS, prefix: "other:", load: () => "tea" })
