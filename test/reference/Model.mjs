@@ -74,15 +74,6 @@ const keepParameters = (context, signature, node) =>
     if (parameter.name === "__namedParameters") parameter.name = nameOf(parameter.type)
   })
 
-/** TypeDoc cuts the arguments of an inherited result to those of its alias, such as `Write<T, A>`. */
-const completeResult = (context, signature, node, checked) => {
-  if (!node?.getSourceFile().fileName.endsWith("/api/Interfaces.ts")) return
-  signature.type = context.converter.convertType(
-    context.withScope(signature),
-    checked.getReturnType()
-  )
-}
-
 const convert = async (sources) => {
   const application = await Application.bootstrapWithPlugins({
     entryPoints: sources,
@@ -99,7 +90,6 @@ const convert = async (sources) => {
     readme: "none"
   })
   application.converter.on(Converter.EVENT_CREATE_SIGNATURE, keepParameters)
-  application.converter.on(Converter.EVENT_CREATE_SIGNATURE, completeResult)
   const project = await application.convert()
   if (project === undefined) throw new Error("TypeDoc cannot read the sources: see its errors")
   return project

@@ -11,7 +11,7 @@ it("docs/reference has the current declarations of every entry point", async () 
 })
 
 it.each([
-  ["raftcache", "`delete(key: string): Effect<boolean, WriteError, RaftCache>`"],
+  ["raftcache", "type Write<A, E = never> = Effect.Effect<A, WriteError | E, RaftCache>"],
   ["promise", "| (Bytes extends true ? Uint8Array : string)"],
   ["promise-testing", "`partition(...names: readonly string[])"],
   ["raft", "Accept no more messages from it"]
