@@ -99,10 +99,12 @@ it("a flood of loads at followers gets its values, and leaves room for other wri
       }
     })
   )
-  const ended = flood.then(() => true, () => true)
+  let hasEnded = false
+  void Promise.allSettled([flood]).then(() => hasEnded = true)
   let logins = 0
-  while (!(await Promise.race([ended, writer.set(`session:${logins++}`, "1", { ttl: "1h" })]))) {
-    if (logins > 100_000) break
+  for (; logins < 1_000; logins++) {
+    if (hasEnded) break
+    await writer.set(`session:${logins}`, "1", { ttl: "1h" })
   }
   await flood
   expect(await writer.keys.size("session:")).toBe(logins)

@@ -56,7 +56,9 @@ export class Shedding {
 
   #admit(commands: ReadonlyArray<Batched>, index: number): ReadonlyArray<Batched> {
     const store = this.#store
-    while ((this.#pending.first?.index ?? Infinity) <= store.index) {
+    // A long entry is applied in steps, and its fills are pending until the last one.
+    const applied = store.isChanging ? store.index - 1 : store.index
+    while ((this.#pending.first?.index ?? Infinity) <= applied) {
       this.#pendingBytes -= this.#pending.take()!.bytes
     }
     const ceilingBytes = Eviction.ceilingOfValues(store)

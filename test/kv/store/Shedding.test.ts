@@ -6,6 +6,7 @@ import type { Batched, Fill } from "../../../src/contract/LeaseCommand.js"
 import { claimOf } from "../../../src/contract/LeaseNames.js"
 import { LEASE_LOST, OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
 import { PREFIX } from "../../../src/contract/TagKeys.js"
+import * as Machine from "../../../src/kv/Machine.js"
 import * as Eviction from "../../../src/kv/store/Eviction.js"
 import { Shedding } from "../../../src/kv/store/Shedding.js"
 import { ScriptReplica } from "../scripts/ScriptReplica.js"
@@ -152,4 +153,15 @@ it("other policies shed nothing", () => {
   const leader = overfull()
   leader.store.memory = { ...leader.store.memory, policy: "allkeys-lru" }
   expect(leader.apply(leader.logged(leader.fill("p:1")))).toBe("OK")
+})
+
+it("the fills of a batch that is half applied still count", () => {
+  const leader = new Leader("session", "x")
+  const commands = Array.from({ length: 800 }, (_, at) => leader.fill(`p:${at}`, 40))
+  const late = leader.fill("p:late", LIMIT_BYTES / 2)
+  const { store } = leader
+  const batch = Command.encode(leader.logged({ _tag: "Batch", commands }))
+  Machine.begin(store, batch, store.index + 1, store.featureLevel)
+  expect([store.isChanging, store.usedBytes < LIMIT_BYTES / 2]).toEqual([true, true])
+  expect(leader.logged(late)).toMatchObject({ token: 0 })
 })
