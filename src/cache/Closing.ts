@@ -1,10 +1,15 @@
-/** Lets the refreshes of stale values finish before the layer of a client closes. */
+/** What a layer lets finish before it closes: work under leases, and a client's refreshes. */
 import { Effect, Exit } from "effect"
 import * as Wakeups from "../access/Wakeups.js"
 import type { Requests } from "./Requests.js"
 
 /** Lets a call fail by its own timeout, which also cancels its request. */
 export const MARGIN_MILLIS = 200
+
+/** Tells the work under leases to end, and waits for at most `requestTimeout` until it has. */
+export const endWork = (
+  { intake, leaseWork }: Pick<Requests, "intake" | "leaseWork">
+): Effect.Effect<void> => Effect.andThen(intake.close, leaseWork.wait.ended)
 
 /** Ends the streams and leases of the client, and waits for at most its `requestTimeout`. */
 export const drain = ({ alarms, intake, loading, timeoutMillis }: Requests): Effect.Effect<void> =>

@@ -1,8 +1,8 @@
 /**
  * Lets the calls of a client finish before it closes, because a call may need several requests.
  * It first waits for the operations of adapters, which may need several calls. After that, only the
- * loaders and computations of the pending calls may begin new calls. The refresh of a stale value
- * counts as a `loading` call.
+ * loaders and computations of the pending calls, and the work under leases, may begin new calls.
+ * The refresh of a stale value counts as a `loading` call.
  */
 import { Exit } from "effect"
 import type { Call } from "../access/loading/Ports.js"
@@ -24,6 +24,8 @@ export class PendingCalls {
   readonly #computing = new AsyncContext.AsyncLocalStorage<object>()
   /** The loads and computations of this cache that have not ended. */
   readonly #running = new WeakSet<object>()
+  /** The tokens of the leases whose work the caller belongs to. */
+  readonly #holding = new AsyncContext.AsyncLocalStorage<ReadonlyArray<number>>()
   readonly #operations = new Set<Promise<unknown>>()
   #awaitsLoads = true
   #isClosing = false
@@ -36,7 +38,7 @@ export class PendingCalls {
   }
 
   refusal(): Promise<never> | undefined {
-    if (!this.#isClosing || this.#isInLoad()) return undefined
+    if (!this.#isClosing || this.#isInLoad() || this.#isInWork()) return undefined
     const failure = CacheError.unavailable(CLOSED)
     return this.pace(Promise.reject(new RaftCacheError(failure._tag, failure.message, failure)))
   }
@@ -90,6 +92,11 @@ export class PendingCalls {
     )
   }
 
+  /** Runs the work under the lease with this token. */
+  hold<A>(token: number, work: () => A): A {
+    return this.#holding.run([...this.#heldTokens(), token], work)
+  }
+
   /** Runs the loads of a loading cache. */
   load(start: Call["load"]): Call["load"] {
     return (ids, load, answer) => {
@@ -102,11 +109,17 @@ export class PendingCalls {
   }
 
   /**
-   * Calls `closeNow` when the calls have ended, or after `requestTimeout`. A node does not wait.
+   * Calls `closeNow` when the calls and the work under leases have ended, or after
+   * `requestTimeout`. A node waits only for that work.
    */
   close(closeNow: () => Promise<void>): Promise<void> {
-    const { alarms, intake, lifetime, loading, local, timeoutMillis } = this.#requests
-    if (local !== undefined) return closeNow()
+    const { alarms, intake, leaseWork, lifetime, loading, local, timeoutMillis } = this.#requests
+    // Work that calls `close` may wait for it.
+    for (const token of this.#heldTokens()) leaseWork.ignore(token)
+    if (local !== undefined) {
+      intake.finish(Exit.void)
+      return new Promise((resolve) => leaseWork.wait.onEnd(() => resolve(closeNow())))
+    }
     if (this.#isInLoad()) this.#awaitsLoads = false
     this.#review()
     return this.#closed ??= new Promise<void>((resolve) => {
@@ -126,6 +139,7 @@ export class PendingCalls {
       loading.refreshes.close(() => loading.turns.first(() => this.#review()))
       lifetime.onEnd(stop)
       intake.finish(Exit.void)
+      leaseWork.wait.onEnd(() => this.#review())
       // Libraries such as Keyv pass a call on some microtasks after the program has made it.
       loading.turns.first(() => void Promise.allSettled(this.#operations).then(drain))
     }).finally(() => this.#isClosing = false)
@@ -134,8 +148,17 @@ export class PendingCalls {
   /** Lets `close` go on if nothing is left to wait for. */
   #review(): void {
     if (!this.#isClosing || this.#counts.plain > 0) return
+    if (this.#requests.leaseWork.wait.end === undefined) return
     const hasLoads = this.#counts.loading > 0 || this.#requests.loading.refreshes.areAwaited
     if (!hasLoads || !this.#awaitsLoads) this.#stopWaiting?.()
+  }
+
+  #heldTokens(): ReadonlyArray<number> {
+    return this.#holding.getStore()?.filter(this.#requests.leaseWork.has) ?? []
+  }
+
+  #isInWork(): boolean {
+    return this.#heldTokens().length > 0
   }
 
   #isInLoad(): boolean {

@@ -15,11 +15,9 @@ let lease: Lease
 let transaction: RaftCache["transaction"]
 
 beforeAll(async () => {
-  const calls = Calls.make(
-    await runtime.context(),
-    new PendingCalls(await runtime.runPromise(ofService))
-  )
-  lease = Leases.make(calls)
+  const pending = new PendingCalls(await runtime.runPromise(ofService))
+  const calls = Calls.make(await runtime.context(), pending)
+  lease = Leases.make(calls, pending)
   transaction = Transactions.make(calls)
 })
 afterAll(() => runtime.dispose())

@@ -20,6 +20,7 @@ import type { MembersChange, WriteError } from "../CacheService.js"
 import * as CacheService from "../CacheService.js"
 import { RaftCache } from "../CacheService.js"
 import * as CallOptions from "../CallOptions.js"
+import * as Closing from "../Closing.js"
 import * as KeyRequests from "../KeyRequests.js"
 import * as Lifetime from "../Lifetime.js"
 import * as Traces from "../Traces.js"
@@ -113,7 +114,10 @@ export const layer = (
         stopped: yield* Lifetime.untilClosed(node.stopped),
         [CacheService.node]: requests
       })
-      const drain = Effect.andThen(requests.lifetime.close, node.drain)
+      const drain = Closing.endWork(requests).pipe(
+        Effect.andThen(requests.lifetime.close),
+        Effect.andThen(node.drain)
+      )
       return Context.make(RaftCache, cache).pipe(Context.add(Node, { ...node, drain }))
     })
   )

@@ -17,7 +17,7 @@ import type { NearCache } from "./NearCache.js"
 import type { Near, Parts } from "./Session.js"
 import { Session } from "./Session.js"
 
-export interface Settings extends Pick<Parts, "failFast" | "used"> {
+export interface Settings extends Pick<Parts, "failFast" | "keepsRow" | "used"> {
   /** The time after which a request fails, however many nodes it has tried. */
   readonly requestTimeoutMillis: number
   /** How long the cluster keeps the row of this client while it neither writes nor has leases. */
@@ -50,7 +50,7 @@ const NAME_BYTES = 6
 
 /**
  * Closing the scope lets the pending requests finish, for at most their timeout, and then releases
- * the client's leases and ends its row.
+ * the client's leases and ends its row, unless it `keepsRow`.
  */
 export const make = (
   settings: Settings
@@ -76,6 +76,7 @@ export const make = (
       timeoutMillis: settings.requestTimeoutMillis,
       limits: settings.limits,
       used: settings.used,
+      keepsRow: settings.keepsRow,
       failFast: settings.failFast,
       near: settings.near &&
         { ...settings.near, wallMillis: () => clock.currentTimeMillisUnsafe() },
