@@ -100,12 +100,11 @@ export const texts = (name: string): Channel<string> => ({
   subscribe: subscribe(name)
 })
 
-/** A channel of JSON. Messages that do not fit the schema are logged and skipped. */
-export const typed = <A, R>(
+/** Subscribes to a channel of JSON. A message that does not fit the schema is logged. */
+export const decoded = <A, R>(
   name: string,
   schema: StoredJson.EffectfulSchema<A, R>
-): Channel<A, R> => {
-  const plain = texts(name)
+): Channel<Result.Result<A, string>, R>["subscribe"] => {
   const decode = (text: string): Effect.Effect<Result.Result<A, string>, never, R> =>
     Effect.fromResult(StoredJson.parse(text)).pipe(
       Effect.flatMap(schema.decode),
@@ -114,12 +113,21 @@ export const typed = <A, R>(
       ),
       Effect.result
     )
-  return {
-    publish: (message) =>
-      Effect.flatMap(
-        Effect.suspend(() => StoredJson.encodeEffect(schema, message)),
-        ({ text }) => plain.publish(text)
-      ),
-    subscribe: Effect.map(plain.subscribe, (texts) => Stream.filterMapEffect(texts, decode))
-  }
+  return Effect.map(
+    subscribe(name),
+    Stream.mapArrayEffect((texts) => Effect.forEach(texts, decode))
+  )
 }
+
+/** A channel of JSON. Messages that do not fit the schema are logged and skipped. */
+export const typed = <A, R>(
+  name: string,
+  schema: StoredJson.EffectfulSchema<A, R>
+): Channel<A, R> => ({
+  publish: (message) =>
+    Effect.flatMap(
+      Effect.suspend(() => StoredJson.encodeEffect(schema, message)),
+      ({ text }) => texts(name).publish(text)
+    ),
+  subscribe: Effect.map(decoded(name, schema), Stream.filterMap((message) => message))
+})

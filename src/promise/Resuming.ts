@@ -1,6 +1,8 @@
 /** A subscription that goes on after it has missed messages (`SubscribeOptions.onGap`). */
 import { Effect, Exit, Schedule, Scope, Stream } from "effect"
+import type { Alarms } from "../access/loading/Alarms.js"
 import * as Wakeups from "../access/Wakeups.js"
+import type { Unavailable } from "../cache/CacheError.js"
 import type { RaftCache } from "../cache/CacheService.js"
 import * as FailFast from "../cache/FailFast.js"
 import type { Channel } from "../cache/Messages.js"
@@ -20,30 +22,37 @@ const whenServed = ({ alarms, read }: Requests.Requests): Effect.Effect<void> =>
       Effect.ignore
     )
 
-export const subscribe = <A>(channel: Channel<A>, onGap: () => unknown): Channel<A>["subscribe"] =>
+type Subscribe<A> = Channel<A>["subscribe"]
+
+/** Subscribes, and runs `gap` in the place of the messages that it skips. */
+export type Source<A> = (gap: Effect.Effect<void, Unavailable>, alarms: Alarms) => Subscribe<A>
+
+export const subscribe = <A>(source: Source<A>, onGap: () => unknown): Subscribe<A> =>
   Effect.gen(function*() {
     const requests = yield* Requests.ofService
-    const { intake } = requests
+    const { alarms, intake } = requests
     const scope = yield* Effect.scope
+    const gap = intake.bound(Effect.promise(async () => void await onGap()))
     const open = Effect.gen(function*() {
       const own = yield* Scope.fork(scope, "sequential")
-      const messages = yield* Scope.provide(channel.subscribe, own)
+      const messages = yield* Scope.provide(source(gap, alarms), own)
       return Stream.ensuring(messages, Scope.close(own, Exit.void))
     })
     // `onGap` follows the new subscription, so that no message is lost after it has begun.
     const reopen = whenServed(FailFast.patient(requests)).pipe(
       Effect.andThen(open),
-      Effect.tap(Effect.promise(async () => onGap()))
+      Effect.tap(gap)
     )
     const resumed = intake.bound(reopen).pipe(
-      Effect.catchCause((cause) =>
-        intake.end ? Effect.as(intake.end, Stream.empty) : Effect.failCause(cause)
-      ),
       Stream.unwrap,
       Stream.retry(($) =>
         $(Schedule.forever).pipe(Schedule.while(({ input }) => input._tag === "MessagesLost"))
       ),
       Stream.provideContext(yield* Effect.context<RaftCache>())
     )
-    return Stream.catchTag(yield* open, "MessagesLost", () => resumed)
+    return Stream.catchTag(yield* open, "MessagesLost", () => resumed).pipe(
+      Stream.catchCause((cause) =>
+        intake.end ? Stream.fromEffectDrain(intake.end) : Stream.failCause(cause)
+      )
+    )
   })
