@@ -113,7 +113,9 @@ const withEffect = {
   ...compact,
   sourcemap: process.argv.includes("--maps"),
   // The HTTP server of Effect imports it to serve WebSockets, which no bundled program does.
-  alias: { "ws": NO_WEBSOCKETS }
+  alias: { "ws": NO_WEBSOCKETS },
+  // Only `cached` of Effect imports these. It is left out here, but its imports would make chunks.
+  external: ["effect/sql/SqlClient", "effect/reactivity/Reactivity"]
 }
 
 /**

@@ -83,6 +83,11 @@ export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
    */
   readonly retryAfter?: D | undefined
   /**
+   * Whether the caller is in a database transaction. It then gets stored values, but what it loads
+   * is neither shared nor stored. With Effect, the default finds the transactions of `effect/sql`.
+   */
+  readonly inTransaction?: (() => boolean) | undefined
+  /**
    * Receives the errors that are not passed to any caller, such as a failed refresh. By default,
    * each kind of error is logged as a warning, at most once a minute.
    */

@@ -71,6 +71,12 @@ export interface GetOrSet<D, A> {
    * fails, all callers that have waited for so long compute at once. Default 5 seconds.
    */
   readonly maxWait?: D | undefined
+  /**
+   * Whether the caller is in a database transaction. It then gets stored values, but what it
+   * computes is neither shared nor stored. With Effect, the default finds the transactions of
+   * `effect/sql`.
+   */
+  readonly inTransaction?: (() => boolean) | undefined
 }
 
 /** Options of a request for a lease. */

@@ -76,9 +76,10 @@ const makeConverter = <A>(schema: StoredJson.Schema<A>, given: CollectionCodec.O
     Result.gen(function*() {
       const name = yield* nameOf(key)
       const own = yield* CallOptions.check(given, CallOptions.getOrSet)
+      const { inTransaction, maxWait, staleFor } = own
       return yield* GetOrSet.callOf(
         name,
-        { ttl: own.ttl ?? ttl ?? Infinity, staleFor: own.staleFor, maxWait: own.maxWait },
+        { ttl: own.ttl ?? ttl ?? Infinity, inTransaction, maxWait, staleFor },
         {
           encode: (value: A) => encode(name, value),
           decode: (text) => codec.decode(key, text),

@@ -231,5 +231,31 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "connect/client/Session.test.ts",
       name: "are not repeated in a new row if the old one may have applied them"
     }
+  },
+  own(
+    "E46",
+    "A load in a database transaction is shared and stored",
+    "access/loading/Flights.ts",
+    "const place = caller.call.isPrivate",
+    "const place = false"
+  ),
+  own(
+    "E47",
+    "A refresh leaves the old value if the cluster is unavailable",
+    "access/loading/Flight.ts",
+    "...late, ...invalidation(state), serve",
+    "...late, serve"
+  ),
+  {
+    id: "E48",
+    title: "close releases a lease while its work still runs",
+    source: "raftcache 9fb5ae20",
+    file: "cache/Lease.ts",
+    find: "leaseWork.begin(held)",
+    replace: "",
+    test: {
+      file: "promise/ClosingWork.medium.test.ts",
+      name: "a singleton never runs twice while its processes are replaced"
+    }
   }
 ]

@@ -19,7 +19,8 @@
  * ```
  *
  * A flight begins with the result of its caller's lookup, as if it had looked itself. If the
- * cluster fails it at any step, it loads without a claim, and stores nothing.
+ * cluster fails it at any step, it loads without a claim, and stores nothing. A refresh that stores
+ * nothing removes the older value.
  */
 import type { Mishap } from "./Mishap.js"
 import type { Trouble } from "./Ports.js"
@@ -68,6 +69,11 @@ export interface State {
    * have begun before the refresh. It is 0 for other flights, and if the cluster has failed.
    */
   readonly leastToken: number
+  /**
+   * What a refresh does about the older value if it stores nothing. `Due`: it deletes that value.
+   * `Deferred`: it leaves the deletion to Unsent.ts, unless its own has succeeded.
+   */
+  readonly removal: "None" | "Due" | "Deferred"
 }
 
 export type Event =
@@ -97,8 +103,11 @@ export type Event =
   }
   /** A request has failed. `isFatal`: the application would rather fail than do without it. */
   | { readonly _tag: "Failed"; readonly trouble: Trouble; readonly isFatal: boolean }
-  /** The flight is to leave the cluster alone. The reason has been reported. */
-  | { readonly _tag: "Bypassed" }
+  /**
+   * The flight is to store nothing. `isTaken`: the key holds other data, which must stay. Any error
+   * has been reported.
+   */
+  | { readonly _tag: "Bypassed"; readonly isTaken?: true }
   /** The load has lasted `maxWait`. */
   | { readonly _tag: "Overdue" }
   /** The id does not give the key any more, just before the load or after it. */
@@ -119,6 +128,8 @@ export type Action =
   | { readonly _tag: "Store"; readonly token: number }
   /** Deletes the old value, because the new one is not stored: with `token`, under that claim. */
   | { readonly _tag: "Remove"; readonly token?: number }
+  /** Lets the process delete the old value as soon as it can, and take no hit of it until then. */
+  | { readonly _tag: "Invalidate" }
   /** Both end the claim. `Release` passes it to one process that waits, `Share` to all. */
   | { readonly _tag: "Release" | "Share" }
   /** Later callers are not to wait for the load: `Lapse` in this process, `Yield` in others. */
@@ -162,7 +173,8 @@ export const initial = (purpose: Purpose, mayWait: boolean): State => ({
   hadSlowClaim: false,
   hasLapsed: false,
   isBackground: purpose === "Revalidation",
-  leastToken: 0
+  leastToken: 0,
+  removal: purpose === "Refresh" ? "Due" : "None"
 })
 
 const stay = (state: State): Step => [state, []]
@@ -176,6 +188,16 @@ const look = (state: State): Step => [{ ...state, phase: "Looking" }, [{ _tag: "
 
 const paused = ({ purpose }: State): ReadonlyArray<Action> =>
   purpose === "Revalidation" ? [PAUSE] : []
+
+const invalidation = ({ removal }: State): ReadonlyArray<Action> =>
+  removal === "None" ? [] : [{ _tag: "Invalidate" }]
+
+/** A refresh does not wait a second time for a cluster that is unavailable. */
+const troubled = (state: State, { _tag }: Trouble): State =>
+  state.removal === "Due" && _tag === "Unavailable" ? { ...state, removal: "Deferred" } : state
+
+/** The key holds no older value of this cache. */
+const settled = (state: State): State => ({ ...state, removal: "None" })
 
 /** A load in the background that cannot be stored would serve nobody. */
 const bypass = (state: State, ...actions: ReadonlyArray<Action>): Step =>
@@ -252,13 +274,14 @@ const beforeLoad = (state: State, event: Event): Step => {
       return (phase === "Waiting" ? proceed : stay)({ ...state, waitsLeft: 0 })
     case "Failed": {
       const { trouble } = event
-      if (isFatal(state, event)) return end(state, RELEASE, { _tag: "Fail", trouble })
-      return bypass(state, reportOf(trouble))
+      return isFatal(state, event)
+        ? end(state, RELEASE, ...invalidation(state), { _tag: "Fail", trouble })
+        : bypass(troubled(state, trouble), reportOf(trouble))
     }
     case "Slow":
       return slowClaim(state, event)
     case "Bypassed":
-      return bypass(state)
+      return bypass(event.isTaken ? settled(state) : state)
     case "Abandoned":
       return end(state, RELEASE)
     default:
@@ -267,10 +290,14 @@ const beforeLoad = (state: State, event: Event): Step => {
 }
 
 const notStored = (state: State, ...actions: ReadonlyArray<Action>): Step => {
+  if (state.removal === "Due") {
+    return [{ ...state, phase: "Storing", removal: "Deferred" }, [...actions, { _tag: "Remove" }]]
+  }
   const late: ReadonlyArray<Action> = state.isLate
     ? [{ _tag: "Report", mishap: "NotStored", error: new Error(LATE) }]
     : []
-  return end(state, SHARE, ...actions, ...late, { _tag: "Serve", value: "Loaded" })
+  const serve: Action = { _tag: "Serve", value: "Loaded" }
+  return end(state, SHARE, ...actions, ...late, ...invalidation(state), serve)
 }
 
 /** The value could have been stored, but a write or an invalidation has come first. */
@@ -283,11 +310,6 @@ const store = (state: State, token: number): Step => {
     : []
   return [{ ...state, phase: "Storing" }, [{ _tag: "Store", token }, ...early]]
 }
-
-const remove = (state: State, action: Action): Step => [
-  { ...state, phase: "Storing", leastToken: 0 },
-  [action]
-]
 
 const lapse = (state: State, ...actions: ReadonlyArray<Action>): Step => [
   { ...state, hasLapsed: true },
@@ -315,7 +337,8 @@ const loading = (state: State, event: Event): Step => {
     case "Loaded":
       if (typeof token !== "number") return (event.isStorable ? overtaken : notStored)(state)
       if (event.isStorable) return store(state, token)
-      return purpose === "Miss" ? notStored(state) : remove(state, { _tag: "Remove", token })
+      if (purpose !== "Revalidation") return notStored(state)
+      return [{ ...state, phase: "Storing" }, [{ _tag: "Remove", token }]]
     case "LoadFailed":
       return end(state, SHARE, ...paused(state), { _tag: "Fail" })
     case "Abandoned":
@@ -336,7 +359,7 @@ const afterLoad = (state: State, event: Event): Step => {
       const isSettled = event.token === undefined
         ? state.claim === "None" && !state.isLate
         : event.token > state.leastToken
-      return isSettled ? notStored(state) : remove(state, { _tag: "Remove" })
+      return notStored(isSettled ? settled(state) : state)
     }
     case "Slow":
       return [state, [
@@ -344,16 +367,15 @@ const afterLoad = (state: State, event: Event): Step => {
         { _tag: "Relieve", trouble: event.trouble }
       ]]
     case "Bypassed":
-      return notStored(state)
+      return notStored(settled(state))
     case "Written":
-      return event.isStored
-        ? end(state, RELEASE, { _tag: "Serve", value: "Stored" })
-        : overtaken(state)
+      if (event.isStored) return end(state, RELEASE, { _tag: "Serve", value: "Stored" })
+      return state.removal === "Deferred" ? notStored(settled(state)) : overtaken(state)
     case "Failed": {
       const { trouble } = event
       return isFatal(state, event)
-        ? end(state, SHARE, { _tag: "Fail", trouble })
-        : notStored(state, ...paused(state), {
+        ? end(state, SHARE, ...invalidation(state), { _tag: "Fail", trouble })
+        : notStored(troubled(state, trouble), ...paused(state), {
           _tag: "Report",
           mishap: "NotStored",
           error: trouble

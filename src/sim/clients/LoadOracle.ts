@@ -1,13 +1,16 @@
 /**
  * Checks the promise of `cached`: a `get` that begins after an invalidation has returned gets no
  * value whose load began before that invalidation. In its own process, that also holds for an
- * invalidation that has failed. A refresh counts as an invalidation of its key, if its value can be
- * stored and no error was reported. And without `staleFor`, no load begins after its call.
+ * invalidation that has failed. A refresh counts as an invalidation of its key, and as a failed one
+ * if an error was reported. Without `staleFor`, no load begins after its call. And what a call has
+ * loaded in a database transaction goes to no other call.
  */
 import type { Invalidation } from "../../access/loading/Unsent.js"
 import type { Key } from "../../contract/Key.js"
 import type { World } from "../engine/World.js"
 import { SLOWEST_CLOCK } from "./ClientOracle.js"
+
+const CALLS_PER_TRANSACTION = 11
 
 export interface Loaded {
   /** The number of invalidations and refreshes that had begun before the load. */
@@ -18,6 +21,8 @@ export interface Loaded {
   readonly freshMillis: number
   /** Whether the load has caught its abort, and has returned this in place of a value. */
   readonly isAborted?: true
+  /** The database transaction in which it was loaded, if any. */
+  readonly transaction?: number | undefined
 }
 
 interface Ended {
@@ -33,6 +38,7 @@ export interface Asker {
   readonly process: number
   /** That of its near cache, or 0. */
   readonly maxAgeMillis: number
+  readonly transaction?: number | undefined
 }
 
 const concerns = (invalidation: Invalidation, { key, tags }: Loaded): boolean =>
@@ -47,6 +53,7 @@ const describe = ({ failedIn, invalidation, version }: Ended): string =>
 
 export class LoadOracle {
   version = 0
+  #calls = 0
   readonly #world: World
   readonly #ended: Array<Ended> = []
 
@@ -62,9 +69,14 @@ export class LoadOracle {
   }
 
   /** `version` is that of the moment at which the refresh was asked for. */
-  refreshed(key: Key, version: number): void {
+  refreshed(key: Key, version: number, failedIn: number | undefined): void {
     const invalidation: Invalidation = { _tag: "Keys", keys: [key] }
-    this.#ended.push({ invalidation, version, failedIn: undefined, micros: this.#world.nowMicros })
+    this.#ended.push({ invalidation, version, failedIn, micros: this.#world.nowMicros })
+  }
+
+  /** The number of the database transaction in which the next call is made, if there is one. */
+  nextTransaction(): number | undefined {
+    return ++this.#calls % CALLS_PER_TRANSACTION === 0 ? this.#calls : undefined
   }
 
   loadedLate({ name }: Asker, ids: ReadonlyArray<unknown>): void {
@@ -84,6 +96,9 @@ export class LoadOracle {
     const mistakeIn = (wanted: Key, value: Loaded): string | undefined => {
       if (value.key !== wanted) return `it asked for ${wanted}`
       if (value.isAborted) return "its load was aborted"
+      if (value.transaction !== undefined && value.transaction !== asker.transaction) {
+        return "it was loaded in the database transaction of another call"
+      }
       if (value.version < least) return `it asked for the refresh ${least}`
       const missed = known.find((each) =>
         each.version > value.version && concerns(each.invalidation, value)

@@ -33,7 +33,9 @@ const EVENTS = {
   "slow queued": { ...slow, isQueued: true },
   "slow awaited": { ...slow, awaitsClaim: true },
   "slow with staleFor": { ...slow, loadsWithinCall: false },
+  rejected: { _tag: "Failed", trouble: { _tag: "Invalid" }, isFatal: false },
   bypassed: { _tag: "Bypassed" },
+  taken: { _tag: "Bypassed", isTaken: true },
   overdue: { _tag: "Overdue" },
   "id changed": { _tag: "IdChanged" },
   absent: { _tag: "Checked", token: undefined },
@@ -146,6 +148,8 @@ describe("a revalidation", () => {
 
 describe("a refresh", () => {
   const SERVED = "Share, Serve Loaded"
+  const INVALIDATED = "Share, Invalidate, Serve Loaded"
+  const REPORTED = "Share, Report NotStored, Invalidate, Serve Loaded"
   it.each([
     ["loads although the value is fresh", "fresh, granted, unchanged", "Load"],
     ["looks at the key if its claim was lost", `${CLAIMED}, lost, loaded`, "Look"],
@@ -154,7 +158,18 @@ describe("a refresh", () => {
     ["leaves a younger one", `${CLAIMED}, lost, loaded, younger`, SERVED],
     ["leaves the loads after an invalidation", `${CLAIMED}, lost, loaded, absent`, SERVED],
     ["ends older loads if a tag has refused it", `${CLAIMED}, loaded, refused, absent`, "Remove"],
-    ["leaves the old value in an outage", "down, loaded", SERVED]
+    ["leaves the removal to its process in an outage", "down, loaded", INVALIDATED],
+    ["also if that begins during its write", `${CLAIMED}, loaded, down`, REPORTED],
+    ["or during its removal", `${CLAIMED}, unstorable, down`, REPORTED],
+    ["also if it fails", "fatal", "Release, Invalidate, Fail"],
+    ["also if it fails during its write", `${CLAIMED}, loaded, fatal`, "Share, Invalidate, Fail"],
+    ["removes the value if it gets no claim", "missing, rejected, loaded", "Remove"],
+    ["or if its write is rejected", `${CLAIMED}, loaded, rejected`, "Report NotStored, Remove"],
+    ["or if its own cannot be stored", `${CLAIMED}, unstorable`, "Remove"],
+    ["even after its claim has expired", `${CLAIMED}, late, unstorable`, "Remove"],
+    ["or if its id has changed", `${CLAIMED}, id changed, loaded`, "Remove"],
+    ["or if it is private", "bypassed, loaded", "Remove"],
+    ["leaves the data of others in its key", "taken, loaded", SERVED]
   ])("%s", (_, events, actions) => expect(after(events, "Refresh")).toBe(actions))
 })
 
@@ -173,9 +188,9 @@ it("in any order of events, a flight loads once, writes only under its claim, an
       const [next, actions] = step(state, event)
       for (const { _tag, ...more } of actions) {
         if (_tag === "Release" || _tag === "Share") isHeld = false
-        const isCheck = state.purpose === "Refresh" && state.phase === "Checking" &&
-          !("token" in more)
-        expect(!/Store|Remove|Yield/.test(_tag) || isCheck || (isHeld && done.includes("Load")))
+        const isRemoval = state.purpose === "Refresh" && _tag === "Remove" && !("token" in more) &&
+          !done.includes("Remove") && done.includes("Load")
+        expect(!/Store|Remove|Yield/.test(_tag) || isRemoval || (isHeld && done.includes("Load")))
           .toBe(true)
         done.push(_tag)
       }
