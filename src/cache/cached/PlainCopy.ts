@@ -1,13 +1,18 @@
 /** Copies a value that cannot be stored, so that one caller's changes do not reach another. */
 import { types } from "node:util"
+import { typeOf } from "../CallOptions.js"
 import { isOpaque, isSubclass } from "./Flaws.js"
+import * as Views from "./Views.js"
 
 /**
- * A value of the same class without contents. Undefined for other classes and for subclasses, whose
- * private fields cannot be copied. A class may be of another realm, as under Jest.
+ * A value of the same class without the objects in it. Undefined for other classes and for
+ * subclasses, whose private fields cannot be copied. A class may be of another realm, as under Jest.
  */
 const blankOf = (value: object): object | undefined => {
   if (isOpaque(value)) return undefined
+  if (ArrayBuffer.isView(value)) {
+    return isSubclass(value, typeOf(value)) ? undefined : Views.copyOf(value)
+  }
   if (types.isDate(value)) return isSubclass(value, "Date") ? undefined : new Date(value)
   if (types.isMap(value)) return isSubclass(value, "Map") ? undefined : new Map()
   if (types.isSet(value)) return isSubclass(value, "Set") ? undefined : new Set()
@@ -17,7 +22,7 @@ const blankOf = (value: object): object | undefined => {
   return isPlain ? Object.create(prototype) : undefined
 }
 
-/** Its plain objects, arrays, dates, maps and sets are new. Other instances stay as they are. */
+/** Its plain objects, arrays, dates, maps, sets and views are new. Other instances are shared. */
 export const of = (value: unknown): unknown => {
   try {
     return deepCopyOf(value)
@@ -38,6 +43,7 @@ const deepCopyOf = (value: unknown): unknown => {
   const result = copyOf(value)
   // The loop also visits what it adds, so no depth overflows the stack.
   for (const [original, copy] of copies) {
+    if (ArrayBuffer.isView(copy)) continue
     if (types.isMap(copy)) {
       for (const [key, item] of original as typeof copy) copy.set(copyOf(key), copyOf(item))
     }
