@@ -12,8 +12,23 @@ export const FORMAT = "rows"
 /** A larger value stays with devalue, where it may fit because short texts are not repeated. */
 const LIMIT_BYTES = VALUE_LIMIT_BYTES / 2
 
-/** For so few objects, reading the definitions of records takes longer than it saves. */
+/** For so few objects of a shape, reading the definition of a record takes longer than it saves. */
 const FEW_OBJECTS = 4
+
+/**
+ * msgpackr makes an object for each field of a shape, and V8 gives an object with the field "900"
+ * an array of over 900 places. So a shape with a number as a name needs more objects.
+ */
+const FEW_NUMBERED_OBJECTS = 200
+
+/** msgpackr has so many ids for records. With more shapes, it repeats their definitions. */
+const SHAPES_LIMIT = 64
+
+/**
+ * msgpackr decodes texts of these lengths more slowly than devalue, and all other parts more
+ * quickly. It loses if a value has more of their characters than this, and more for each part.
+ */
+const SLOW_TEXTS = { leastLength: 16, mostLength: 64, characters: 256, perPart: 15 }
 
 /** Also ends the check of a cycle. */
 const DEPTH_LIMIT = 32
@@ -40,11 +55,18 @@ const isPlainText = (text: string): boolean => text.isWellFormed() && !text.star
 const isLonger = (text: string, bytes: number): boolean =>
   text.length > bytes || (3 * text.length > bytes && Buffer.byteLength(text) > bytes)
 
+const slowCharactersOf = ({ length }: string): number =>
+  length >= SLOW_TEXTS.leastLength && length <= SLOW_TEXTS.mostLength ? length : 0
+
 /** Checks the parts of one value, each of them once, and estimates their sizes in bytes. */
 class Survey {
   /** The size of the parts that devalue would store only once. */
   repeatedBytes = 0
-  objects = 0
+  /** The number of values and of field names. */
+  parts = 0
+  slowCharacters = 0
+  /** The plain objects, by their lists of field names. */
+  readonly shapes = new Map<string, Array<object>>()
   readonly #sizes = new Map<unknown, number>()
   readonly #isListed: (value: object) => boolean
 
@@ -53,8 +75,10 @@ class Survey {
   }
 
   sizeOf(value: unknown, depth: number, shortBytes = SHORT_BYTES.field): number {
+    this.parts++
     switch (typeof value) {
       case "string":
+        this.slowCharacters += slowCharactersOf(value)
         if (isLonger(value, shortBytes)) return this.#once(value, depth)
         return isPlainText(value) ? 1 + value.length : UNFIT
       case "number":
@@ -90,10 +114,10 @@ class Survey {
     if (depth > DEPTH_LIMIT || types.isProxy(value) || this.#isListed(value)) return UNFIT
     const prototype: unknown = Object.getPrototypeOf(value)
     if (prototype === Array.prototype) return this.#sizeOfItems(value as Array<unknown>, depth)
-    let left = Reflect.ownKeys(value).length
+    const names = Reflect.ownKeys(value)
+    let left = names.length
     if (prototype === Date.prototype) return left > 0 || Number.isNaN(Number(value)) ? UNFIT : 8
     if (prototype !== Object.prototype) return UNFIT
-    this.objects++
     let size = 1
     for (const name in value) {
       if (RESERVED.has(name) || !isPlainText(name)) return UNFIT
@@ -101,7 +125,18 @@ class Survey {
       if (Number.isNaN(size)) return UNFIT
       left--
     }
-    return left === 0 ? size : UNFIT
+    if (left !== 0) return UNFIT
+    this.#addToShape(value, names as Array<string>)
+    return size
+  }
+
+  /** The names of a shape count as texts only once, because a record does not repeat them. */
+  #addToShape(value: object, names: ReadonlyArray<string>): void {
+    this.parts += names.length
+    const shape = names.join()
+    if (this.shapes.get(shape)?.push(value) !== undefined) return
+    this.shapes.set(shape, [value])
+    for (const name of names) this.slowCharacters += slowCharactersOf(name)
   }
 
   /** An array may have holes, and further properties. */
@@ -114,12 +149,47 @@ class Survey {
   }
 }
 
-const records = new Packr({ useRecords: true, mapsAsObjects: true })
-const maps = new Packr({ useRecords: false, variableMapSize: true })
+/** Names that are numbers come first in an object. */
+const isFrequent = ([shape, { length }]: [string, Array<object>]): boolean =>
+  length > FEW_OBJECTS && (length > FEW_NUMBERED_OBJECTS || !/^\d+(,|$)/.test(shape))
+
+/** The objects that become records. An object that is keyed by ids has a shape of its own. */
+const rowsOf = ({ shapes }: Survey): Array<object> =>
+  [...shapes].filter(isFrequent)
+    .map(([, objects]) => objects)
+    .sort((one, other) => other.length - one.length)
+    .slice(0, SHAPES_LIMIT)
+    .flat()
+
+/** The rows of the value that is being packed. Its other objects become maps of MessagePack. */
+let rows: ReadonlySet<object> | undefined
+
+const packer = new Packr({
+  useRecords: (value: object): boolean => rows!.has(value),
+  mapsAsObjects: true,
+  variableMapSize: true
+})
+
+const scratch = Buffer.allocUnsafeSlow(64 * 1024)
+
+const pack = (value: object, itsRows: ReadonlyArray<object>): Uint8Array | undefined => {
+  rows = new Set(itsRows)
+  try {
+    const packed = packer.pack(value)
+    // A copy, because the packer reuses its buffer.
+    return packed.length <= LIMIT_BYTES ? new Uint8Array(packed) : undefined
+  } finally {
+    // The packer would keep its largest buffer, and the shapes until it packs again.
+    rows = undefined
+    packer.useBuffer(scratch)
+    packer.clearSharedData()
+    packer.pack(null)
+  }
+}
 
 /**
- * Undefined unless msgpackr returns the value as it was, and repeats little that devalue would
- * store once. `isListed` recognizes the instances of the application's `types`.
+ * Undefined unless msgpackr returns the value as it was, reads it quickly, and repeats little that
+ * devalue would store once. `isListed` recognizes the instances of the application's `types`.
  */
 export const encode = (
   value: object,
@@ -129,9 +199,8 @@ export const encode = (
   const distinctBytes = survey.sizeOf(value, 0) - survey.repeatedBytes
   const mayRepeatBytes = Math.min(REPEATED.leastBytes + distinctBytes, REPEATED.mostBytes)
   if (Number.isNaN(distinctBytes) || survey.repeatedBytes > mayRepeatBytes) return undefined
-  const packed = (survey.objects > FEW_OBJECTS ? records : maps).pack(value)
-  // A copy, because a packer reuses its buffer.
-  return packed.length <= LIMIT_BYTES ? new Uint8Array(packed) : undefined
+  const isSlow = survey.slowCharacters > SLOW_TEXTS.characters + SLOW_TEXTS.perPart * survey.parts
+  return isSlow ? undefined : pack(value, rowsOf(survey))
 }
 
-export const decode = (payload: Uint8Array): unknown => records.unpack(payload)
+export const decode = (payload: Uint8Array): unknown => packer.unpack(payload)
