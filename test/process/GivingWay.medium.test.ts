@@ -137,7 +137,7 @@ it("a burst of pages without claims leaves room for other writes", async () => {
   const shelf = shelfOf(cache, onError)
   const puts = numbers(200).map((at) => shelf.put(`${at}`, pageOf(50_000)))
   await Promise.all([...puts, cache.set("session", "1")])
-  expect(onError).toHaveBeenCalled()
+  expect(onError).not.toHaveBeenCalled()
   await shelf.put("later", pageOf(50_000))
   expect(await cache.get("page:later")).toBeDefined()
 })
