@@ -1,6 +1,7 @@
 /** `command` gives the replies of Redis: blocking commands wait, and PUBLISH counts. */
 import { Effect, Fiber } from "effect"
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest"
+import * as CommandRequests from "../../src/cache/commands/CommandRequests.js"
 import { RaftCache } from "../../src/index.js"
 import * as CallTimer from "../../src/live/CallTimer.js"
 import type { RaftCache as PromiseCache, ReadOptions } from "../../src/promise/index.js"
@@ -88,6 +89,42 @@ describe.each([
     expect(await Promise.all(waiting)).toEqual(items.map((item) => ["k", item]))
     // Each write may follow an entry for the time.
     expect(await cache.set("mark", "2") - before).toBeLessThanOrEqual(2 * (items.length + 2))
+  })
+
+  it.each(["BLPOP k 0", "BLPOP other k 0"])("%s serves a crowd in few rounds", async (line) => {
+    const { cache, send } = await start()
+    const items = Array.from({ length: 127 }, (_, at) => `${at}`)
+    let [rounds, inFlight] = [0, 0]
+    const waiting = items.map(() => send(line))
+    await cache.set("other", "a value of another type")
+    // A round begins with each pop that is sent while no other is in flight.
+    const { request } = CommandRequests
+    const spy = vi.spyOn(CommandRequests, "request").mockImplementation((...given) => {
+      const made = request(...given)
+      const begin: typeof made.begin = (requests, reads, answer, restart) => {
+        if (inFlight++ === 0) rounds++
+        return made.begin(requests, reads, (result) => (inFlight--, answer(result)), restart)
+      }
+      return { ...made, begin }
+    })
+    onTestFinished(() => spy.mockRestore())
+    await send(`RPUSH k ${items.join(" ")}`)
+    expect(await Promise.all(waiting)).toEqual(items.map((item) => ["k", item]))
+    expect(rounds).toBeGreaterThan(1)
+    expect(rounds).toBeLessThan(items.length / 2)
+  })
+
+  it("a call that waits for another type does not hold up the line of a key", async () => {
+    const { cache, send } = await start()
+    const [list, sorted] = [send("BLPOP k 0"), send("BZPOPMIN k 0")]
+    await send("ZADD k 1 a")
+    expect(await sorted).toEqual(["k", "a", "1"])
+    await cache.command(["RPUSH", "k", "b"])
+    expect(await list).toEqual(["k", "b"])
+  })
+
+  it("a new call fails for a key of another type", async () => {
+    await expect((await start()).send("BLPOP x 0")).rejects.toThrow(/^WRONGTYPE/)
   })
 
   it("XREAD sees the entries that its client adds right behind it", async () => {

@@ -7,6 +7,10 @@ export interface Blocking {
   readonly timeoutMillis: number
   /** The keys for which it waits. */
   readonly keys: Words
+  /** The type of value for which it waits, as `TYPE` names it. */
+  readonly type: "list" | "zset" | "stream"
+  /** Whether it also has a destination, for which it does not wait. */
+  readonly isMove?: boolean
   /** For streams: the index of the first id. */
   readonly idsAt?: number
   /** For XREADGROUP. */
@@ -39,17 +43,17 @@ const ofStreams = (words: Words): Blocking | undefined => {
   const idsAt = (words.length + at) / 2
   if (Number.isNaN(timeoutMillis) || !Number.isInteger(idsAt)) return undefined
   const keys = words.slice(at, idsAt)
-  return { timeoutMillis, keys, idsAt, group, line: group && `group ${lineOf([group, ...keys])}` }
+  const line = group && `group ${lineOf([group, ...keys])}`
+  return { timeoutMillis, keys, type: "stream", idsAt, group, line }
 }
 
 /** Undefined if the command does not block. `name` is in capitals. */
 export const parse = (name: string, words: Words): Blocking | undefined => {
-  const pop = (keys: Words, secondsAt: number, undo?: Blocking["undo"]): Blocking => ({
-    timeoutMillis: Number(textAt(words, secondsAt)) * 1000,
-    keys,
-    line: lineOf(keys),
-    undo
-  })
+  const pop = (keys: Words, secondsAt: number, undo?: Blocking["undo"]): Blocking => {
+    const type = undo === "ZADD" ? "zset" : "list"
+    const timeoutMillis = Number(textAt(words, secondsAt)) * 1000
+    return { timeoutMillis, keys, type, line: `${type} ${lineOf(keys)}`, undo }
+  }
   switch (name) {
     case "BLPOP":
     case "BRPOP":
@@ -59,7 +63,7 @@ export const parse = (name: string, words: Words): Blocking | undefined => {
       return pop(words.slice(1, -1), words.length - 1, "ZADD")
     case "BLMOVE":
     case "BRPOPLPUSH":
-      return pop(words.slice(1, 2), words.length - 1)
+      return { ...pop(words.slice(1, 2), words.length - 1), isMove: true }
     case "BLMPOP":
     case "BZMPOP": {
       const end = 3 + Number(textAt(words, 2))
