@@ -1,5 +1,6 @@
 /** The memory and the bytes of the default encoding of `cached`, beside those of devalue. */
 import * as Devalue from "devalue"
+import { Result } from "effect"
 import { expect, it } from "vitest"
 import * as PseudoRandom from "../../src/base/PseudoRandom.js"
 import * as Formats from "../../src/cache/cached/Formats.js"
@@ -52,27 +53,24 @@ const TABLES = Object.entries(NAMES).flatMap(([kind, name]) =>
 it.each(TABLES)("objects keyed by %s, each %i times, cost little", (_, copies, name) => {
   const table = times(500 / copies, () => keyedBy(name, 40))
     .flatMap((scores) => times(copies, (user) => ({ user, scores: { ...scores } })))
+  // First, so that no shapes of this table are left from an earlier call.
+  const peak = peakBytes(table)
   const encoded = encode(table)
   const general = Devalue.stringify(table)
   expect(decode(encoded)).toEqual(table)
   expect(encoded.payload.length).toBeLessThanOrEqual(general.length)
-  expect(peakBytes(table)).toBeLessThan(1e6 + 15 * general.length)
+  expect(peak).toBeLessThan(1e6 + 15 * general.length)
 })
 
-it.each<[string, () => unknown]>([
-  ["is too large", () => times(12, (id) => ({ id, text: `${id}`.padEnd(1e6, "x") }))],
-  ["is large", () => ({ text: "x".repeat(3e6) })],
-  [
-    "has a wide shape",
-    () => times(5, () => Object.fromEntries(times(9_000, (at) => [`f${at}`, 1])))
-  ]
-])("nothing is kept of a value that %s", async (_, make) => {
+const widelyNumbered = (): object => Object.fromEntries(times(500, (at) => [500 + at, 1]))
+
+it.each<[string, () => unknown, boolean]>([
+  ["is large", () => ({ text: "x".repeat(3e6) }), true],
+  ["is too large", () => times(12, (id) => ({ id, text: `${id}`.padEnd(1e6, "x") })), false],
+  ["has a wide shape", () => times(250, widelyNumbered), true]
+])("nothing is kept of a value that %s", async (_, make, isStored) => {
   const before = await heldBytes()
-  try {
-    encode(make())
-  } catch (error) {
-    expect(`${error}`).toMatch("the value")
-  }
+  expect(Result.isSuccess(Result.try(() => encode(make())))).toBe(isStored)
   expect(await heldBytes() - before).toBeLessThan(1e6)
 })
 

@@ -13,10 +13,9 @@ afterAll(() => cache.close())
 
 const OWN: Uint8Array = Uint8Array.from({ length: 16 }, (_, at) => at)
 
-const CLASSES = [
-  ...["Int8", "Uint8", "Uint8Clamped", "Int16", "Uint16", "Float16", "Int32", "Uint32", "Float32"],
-  ...["Float64", "BigInt64", "BigUint64"]
-].map((name) => `${name}Array`).concat("DataView", "Buffer")
+const CLASSES = Object.getOwnPropertyNames(globalThis)
+  .filter((name) => /^(Big)?(Int|Uint|Float)\d+(Clamped)?Array$/.test(name))
+  .concat("DataView", "Buffer")
 
 const viewOf = (name: string, memory: ArrayBufferLike): ArrayBufferView => {
   new Uint8Array(memory).fill(255).set(OWN, 8)
