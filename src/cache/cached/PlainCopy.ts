@@ -6,7 +6,7 @@ import * as Views from "./Views.js"
 
 /**
  * A value of the same class without the objects in it. Undefined for other classes and for
- * subclasses, whose private fields cannot be copied. A class may be of another realm, as under Jest.
+ * subclasses, whose private fields cannot be copied. A class may be of another realm, as in Jest.
  */
 const blankOf = (value: object): object | undefined => {
   if (isOpaque(value)) return undefined
