@@ -147,3 +147,10 @@ export const ofService = <A, E extends Traces.Tagged>(
   reads?: ReadMode
 ): Effect.Effect<A, E | Invalid, RaftCache> =>
   Effect.flatMap(Requests.ofService, (requests) => run(requests, checked(), reads))
+
+/** Like `ofService`, for a write that has no options. `misplaced` follows its last argument. */
+export const withoutOptions = <A, E extends Traces.Tagged>(
+  misplaced: unknown,
+  checked: () => OrEffect<A, E>
+): Effect.Effect<A, E | Invalid, RaftCache> =>
+  ofService(() => Result.flatMap(Arguments.noOptions(misplaced), checked))

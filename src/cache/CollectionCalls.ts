@@ -1,8 +1,9 @@
 /** Carries out the calls of a collection (Collection.ts), whatever library its schema is of. */
-import { Effect, Option, Predicate, Result, Stream } from "effect"
+import { Effect, identity, Option, Predicate, Result, Stream } from "effect"
 import type * as Options from "../api/Options.js"
 import * as Arguments from "./Arguments.js"
-import type { Invalid, Undecodable } from "./CacheError.js"
+import type { Undecodable } from "./CacheError.js"
+import { Invalid } from "./CacheError.js"
 import type { DurationInput, Service, WriteOptions } from "./CacheService.js"
 import { RaftCache } from "./CacheService.js"
 import * as Call from "./Call.js"
@@ -25,6 +26,9 @@ const checkPrefix = (prefix: unknown): Result.Result<string, Invalid> =>
     `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
   )
 
+const BY_ENCODE = ". If the schema restores the value from JSON data, give the collection the " +
+  "option encode, which makes that data"
+
 const lookUpAll = <A>(
   names: ReadonlyArray<string>,
   read: (name: string) => (text: Option.Option<string>) => Result.Result<A, Undecodable>
@@ -35,12 +39,21 @@ const lookUpAll = <A>(
   )
 
 /** Checks the arguments of a collection's functions, and converts them to those of the cache's. */
-const makeConverter = <A>(schema: StoredJson.Schema<A>, given: CollectionCodec.Options<A>) => {
-  const options = CallOptions.check(given, CallOptions.collection)
+const makeConverter = <A>(
+  schema: StoredJson.Schema<A>,
+  given: CollectionCodec.Options<A>,
+  form: CallOptions.Form
+) => {
+  const options = CallOptions.check(given, form)
   const { prefix = "", ttl } = Result.getOrElse(options, (): Partial<typeof given> => ({}))
   const codec = CollectionCodec.make(schema, Result.getOrElse(options, () => ({})))
   // Wrong options fail each request, and not the start of the application.
-  const checked = Result.flatMap(options, ({ prefix }) => checkPrefix(prefix))
+  const checked = Result.flatMap(options, ({ encode = identity, prefix }) =>
+    Result.flatMap(
+      Arguments.callback("the option encode", encode),
+      () => checkPrefix(prefix)
+    ))
+  const lacksEncode = form.names.has("encode") && given?.encode === undefined
   /** The key in the cache. */
   const nameOf = (key: string): Result.Result<string, Invalid> =>
     Result.flatMap(
@@ -51,12 +64,16 @@ const makeConverter = <A>(schema: StoredJson.Schema<A>, given: CollectionCodec.O
     Result.mapError(
       codec.encode(value),
       (error) =>
-        Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)(error)
+        Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)(
+          lacksEncode && error.reason === undefined && !StoredJson.isJson(value)
+            ? new Invalid({ message: error.message + BY_ENCODE })
+            : error
+        )
     )
   /** Does without `Result.gen`, which would take longer than to encode a small value. */
-  const write = (key: string, value: A, given?: WriteOptions) =>
+  const write = (key: string, value: A, given?: WriteOptions, form = CallOptions.write) =>
     Result.flatMap(
-      Result.all([nameOf(key), CallOptions.check(given, CallOptions.write)]),
+      Result.all([nameOf(key), CallOptions.check(given, form)]),
       ([name, own]) => {
         const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
         return Result.map(encode(name, value), (stored) => ({
@@ -111,7 +128,8 @@ type Converter<A> = ReturnType<typeof makeConverter<A>>
 export const converterOf = <A, S>(
   toStored: (schema: S) => StoredJson.Schema<A>,
   schema: S,
-  options: Options.Collection<DurationInput, S>
+  options: Options.Collection<DurationInput, S>,
+  form: CallOptions.Form = CallOptions.collection
 ): Converter<A> => {
   const older = Object.entries(options?.older ?? {})
     .map(([version, each]) => [version, toStored(each)] as const)
@@ -119,7 +137,8 @@ export const converterOf = <A, S>(
     toStored(schema),
     older.length === 0
       ? options as Omit<typeof options, "older">
-      : { ...options, older: Object.fromEntries(older) }
+      : { ...options, older: Object.fromEntries(older) },
+    form
   )
 }
 
@@ -129,14 +148,15 @@ export const callsOf = <A>({ nameOf, read, write }: Converter<A>) => ({
     Result.flatMap(write(key, value, given), (it) => KeyRequests.set(it.name, it.text, it.options)),
   setIfAbsent: (key: string, value: A, given?: WriteOptions) =>
     Result.flatMap(
-      write(key, value, given),
+      write(key, value, given, CallOptions.ttl),
       ({ name, options, text }) => ValueCalls.setIfAbsent(name, text, options)
     ),
   setMany: (entries: Parameters<Collection<A>["setMany"]>[0]) =>
-    Result.flatMap(
-      Arguments.entries(entries, write),
-      (writes) => ValueCalls.setMany(writes.map(({ name, options, text }) => [name, text, options]))
-    ),
+    ValueCalls.setManyWith<A>(entries, (key, value, given) =>
+      Result.flatMap(
+        write(key, value, given, CallOptions.entry),
+        ({ name, options, text }) => Arguments.set(name, text, options)
+      )),
   delete: (key: string) => Result.flatMap(nameOf(key), (name) => KeyRequests.remove(name)),
   getAndTouch: (key: string, ttl: DurationInput) =>
     Call.andThen(
@@ -148,8 +168,14 @@ export const callsOf = <A>({ nameOf, read, write }: Converter<A>) => ({
 const inside = <A>({ nameOf, read, write }: Converter<A>): Collection<A>["in"] => (tx) => ({
   get: (key) => read(key)(tx.get(Arguments.orThrow(nameOf(key)))),
   set: (key, value, given) =>
-    Result.map(write(key, value, given), ({ name, options, text }) => tx.set(name, text, options)),
-  delete: (key) => tx.delete(Arguments.orThrow(nameOf(key)))
+    Result.map(
+      write(key, value, given, CallOptions.inTransaction),
+      ({ name, options, text }) => tx.set(name, text, options)
+    ),
+  delete: (key, misplaced?: unknown) => {
+    Arguments.orThrow(Arguments.noOptions(misplaced, CallOptions.deleteInTransaction))
+    tx.delete(Arguments.orThrow(nameOf(key)))
+  }
 })
 
 const changeOf =
@@ -187,6 +213,20 @@ export const modifyCall = <A>(converter: Converter<A>, key: string, change: (val
 const ASYNCHRONOUS = "the function of `modify` returned a promise, but it must be synchronous. " +
   "Wait for other systems before or after the call"
 
+/** The caller of `entries` cannot split a page whose values are too large for one reply. */
+const inParts = <A>(
+  getMany: Collection<A>["getMany"],
+  keys: ReadonlyArray<string>
+): ReturnType<Collection<A>["getMany"]> =>
+  Effect.catchTag(getMany(keys), "Invalid", (error) => {
+    if (error.reason !== "TooLarge" || keys.length === 1) return Effect.fail(error)
+    const halves = [keys.slice(0, keys.length >> 1), keys.slice(keys.length >> 1)]
+    return Effect.map(
+      Effect.forEach(halves, (half) => inParts(getMany, half)),
+      (all) => all.flat(1)
+    )
+  })
+
 const entriesOf = <A>(
   prefix: string,
   begin: string,
@@ -197,7 +237,7 @@ const entriesOf = <A>(
     Stream.chunks,
     Stream.mapEffect((keys) =>
       Effect.map(
-        getMany(keys),
+        inParts(getMany, keys),
         (values) =>
           values.flatMap((value, at) =>
             Option.isSome(value) ? [[keys[at]!, value.value] as const] : []
@@ -246,7 +286,11 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
     setIfAbsent: (key, value, given) => run(calls.setIfAbsent(key, value, given)),
     setMany: (entries, misplaced?: unknown) =>
       run(Result.flatMap(Arguments.afterEntries(misplaced), () => calls.setMany(entries))),
-    delete: (key) => onService(nameOf(key), (cache, name) => cache.delete(name)),
+    delete: (key, misplaced?: unknown) =>
+      onService(
+        Result.flatMap(Arguments.noOptions(misplaced), () => nameOf(key)),
+        (cache, name) => cache.delete(name)
+      ),
     entries: (begin = "") =>
       Result.match(nameOf(begin), {
         onFailure: Stream.fail,
@@ -261,9 +305,12 @@ export const fromConverter = <A>(converter: Converter<A>): Collection<A> => {
             (change) => Effect.fromResult(typed(prefix, decode)(change))
           )
       }),
-    getAndTouch: (key, given = ttl) =>
-      given === undefined ? get(key) : run(calls.getAndTouch(key, given)),
-    modify: (key, change) => run(modifyCall(converter, key, change)),
+    getAndTouch: (key, given = ttl, misplaced?: unknown) =>
+      given === undefined
+        ? get(key)
+        : Call.withoutOptions(misplaced, () => calls.getAndTouch(key, given)),
+    modify: (key, change, misplaced?: unknown) =>
+      Call.withoutOptions(misplaced, () => modifyCall(converter, key, change)),
     getOrSet: (key, make, given) => GetOrSet.getOrSetWith(() => getOrSetCall(key, given), make),
     in: inside(converter)
   }

@@ -11,7 +11,10 @@ import { Undecodable } from "./CacheError.js"
 import type { DurationInput } from "./CacheService.js"
 import * as StoredJson from "./StoredJson.js"
 
-export type Options<A> = Shared.Collection<DurationInput, StoredJson.Schema<A>>
+export interface Options<A> extends Shared.Collection<DurationInput, StoredJson.Schema<A>> {
+  /** Replaces the encoder of the schema in which values are written. */
+  readonly encode?: ((value: A) => unknown) | undefined
+}
 
 export interface Codec<A> {
   readonly encode: (value: A) => Result.Result<StoredJson.Stored<A>, Invalid>
@@ -37,7 +40,9 @@ export const make = <A>(newest: StoredJson.Schema<A>, options: Partial<Options<A
       `collection ${prefix}: \`write\` is ${write}, but there is no schema for that version`
     )
   }
-  const encode = StoredJson.encoderOf(written)
+  const encode = options.encode === undefined
+    ? StoredJson.encoderOf(written)
+    : StoredJson.encoderWith(written, options.encode)
   const mark = write === FIRST ? "" : `${write};`
   const decoders = new Map(
     Object.entries(schemas).map((

@@ -6,6 +6,7 @@ import type * as Key from "../contract/Key.js"
 import * as Arguments from "./Arguments.js"
 import { Invalid } from "./CacheError.js"
 import type { Entry, Value, WriteOptions } from "./CacheService.js"
+import * as CallOptions from "./CallOptions.js"
 import type { Use } from "./Conflicts.js"
 import * as KeyRequests from "./KeyRequests.js"
 
@@ -39,6 +40,8 @@ export class Draft implements Transaction {
   /** The new state of each key that the transaction has written; undefined for a deleted key. */
   readonly #written = new Map<Key.Key, Found | undefined>()
   #view: View | undefined
+  /** The encoded size of all writes. */
+  #bytes = 0
 
   constructor(view: View, now: number) {
     this.#view = view
@@ -79,25 +82,34 @@ export class Draft implements Transaction {
 
   readonly set = (name: string, given: Value, options?: WriteOptions) => {
     const { keepTtl, key, ttlMillis, value, words } = Arguments.orThrow(
-      Arguments.write(name, given, options)
+      Arguments.write(name, given, options, CallOptions.inTransaction)
     )
     const before = keepTtl ? this.#read(key) : undefined
     const expiresAtMillis = before === undefined ? this.now + ttlMillis : before.expiresAtMillis
-    this.#open()
+    this.#add(words)
     this.#written.set(key, ttlMillis === 0 ? undefined : { value, revision: 0, expiresAtMillis })
-    this.calls.push(words)
   }
 
-  readonly delete = (name: string) => {
+  readonly delete = (name: string, misplaced?: unknown) => {
+    Arguments.orThrow(Arguments.noOptions(misplaced, CallOptions.deleteInTransaction))
     const key = Arguments.orThrow(Arguments.key(name))
-    this.#open()
+    this.#add(Command.words("del", key))
     this.#written.set(key, undefined)
-    this.calls.push(Command.words("del", key))
   }
 
   readonly publish = (channel: string, message: Value) => {
+    this.#add(Arguments.orThrow(Arguments.publish(channel, message)))
+  }
+
+  /**
+   * The write that exceeds the limit is kept. So if the function catches the error, the whole
+   * transaction is still refused, and no part of it is applied.
+   */
+  #add(words: Command.Words): void {
     this.#open()
-    this.calls.push(Arguments.orThrow(Arguments.publish(channel, message)))
+    if (this.#bytes <= Command.LIMIT_BYTES) this.calls.push(words)
+    this.#bytes += Command.sizeOfWords(words)
+    if (this.#bytes > Command.LIMIT_BYTES) throw Arguments.requestTooLarge()
   }
 
   #open(): View {

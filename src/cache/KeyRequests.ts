@@ -4,6 +4,7 @@ import type { Found } from "../access/Access.js"
 import * as Command from "../contract/Command.js"
 import type * as Key from "../contract/Key.js"
 import type * as EncodedReply from "../contract/replies/EncodedReply.js"
+import * as Reply from "../contract/replies/Reply.js"
 import * as Arguments from "./Arguments.js"
 import type { Invalid } from "./CacheError.js"
 import * as CacheError from "./CacheError.js"
@@ -51,23 +52,36 @@ const lookupOf =
 export const textLookup = lookupOf(textOf)
 export const entryLookup = lookupOf(copyOf)
 
+const sizeOf = (found: ReadonlyArray<Found | undefined>): number =>
+  found.reduce((sum, each) => sum + (each?.value.length ?? 0), 0)
+
 /** Looks up the texts of several keys at one moment. */
 export const textsLookup = (
-  names: Iterable<string>
-): Call.Checked<Array<Option.Option<string>>, ReadError> =>
-  Result.map(
-    Arguments.keys(names, (name) => Result.map(Arguments.key(name), (key) => ({ key, name }))),
-    (named) =>
-      Call.lookup(named.map(({ key }) => key), ({ found }) =>
-        Result.map(
-          Result.all(named.map(({ name }, at) => entryOf(name, found[at]))),
-          (entries) => entries.map(Option.map(textOf))
-        ))
+  given: Iterable<string>
+): Call.Checked<Array<Option.Option<string>>, ReadError> => {
+  const names: Array<string> = []
+  const keys = Arguments.keys(given, (name) => {
+    names.push(name)
+    return Arguments.key(name)
+  })
+  return Result.map(
+    keys,
+    (keys) =>
+      Call.lookup(keys, ({ found }) =>
+        sizeOf(found) > Reply.LIMIT_BYTES
+          ? Result.fail(Arguments.tooLarge("the reply", sizeOf(found), Reply.LIMIT_BYTES))
+          : Result.map(
+            Result.all(names.map((name, at) => entryOf(name, found[at]))),
+            (entries) => entries.map(Option.map(textOf))
+          ))
   )
+}
 
-export const set = (...given: Parameters<Service["set"]>): Call.Checked<Revision, WriteError> =>
+export const set = (
+  ...[name, value, options]: Parameters<Service["set"]>
+): Call.Checked<Revision, WriteError> =>
   Result.map(
-    Arguments.set(...given),
+    Arguments.set(name, value, options),
     (words) => Call.write(Command.encodeCall(words), ({ index }) => index)
   )
 
@@ -162,7 +176,7 @@ export const increment = (
       stepOf(by),
       Arguments.key(name),
       Result.flatMap(
-        CallOptions.check(options, CallOptions.write),
+        CallOptions.check(options, CallOptions.ttl),
         ({ ttl }) => Arguments.ttlMillis(ttl)
       )
     ]),

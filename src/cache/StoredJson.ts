@@ -59,11 +59,15 @@ const survival = (written: unknown, read: unknown): boolean | object => {
  * Describes a part of `data` that JSON cannot represent, and that the schema has not restored in
  * `readData`. All other differences are the schema's normalization.
  */
-const lossOf = (data: unknown, readData: unknown): string | undefined => {
+const lossOf = (
+  data: unknown,
+  readData: unknown,
+  judge: typeof survival = survival
+): string | undefined => {
   // The loop also visits the parts that it adds, so no depth of nesting overflows the stack.
   const parts = isJsonScalar(data) ? [] : [{ path: "", written: data, read: readData }]
   for (const { path, read, written } of parts) {
-    const fields = survival(written, read)
+    const fields = judge(written, read)
     if (fields === false) return describeLoss(path, written)
     if (fields === true || !Predicate.isObjectKeyword(read)) continue
     const isList = Array.isArray(fields)
@@ -90,6 +94,8 @@ const stringify = (data: unknown): Result.Result<string, Invalid> => {
   try {
     return Result.succeed(JSON.stringify(data) ?? "null")
   } catch (error) {
+    // The text would be longer than the longest string of JavaScript.
+    if (/Invalid string length/.test(String(error))) return Result.fail(Arguments.requestTooLarge())
     return Arguments.invalid(`the value cannot be converted to JSON: ${String(error)}`)
   }
 }
@@ -222,6 +228,36 @@ export const encoderOf = <A>(
       (text) => isPlain(value) ? Result.succeed(new Unparsed<A>(text)) : checked(value)
     )
 }
+
+/** Like `survival`, but compares only types. Values that `encode` gets may contain cycles. */
+const typeSurvival = (seen: Set<unknown>): typeof survival => (written, read) => {
+  if (typeOf(written) !== typeOf(read)) return false
+  const hasFields = Array.isArray(written) || Object(written).constructor === Object
+  if (!hasFields || seen.has(written)) return true
+  seen.add(written)
+  return Object(written)
+}
+
+/**
+ * Like `encoderOf`, with an encoder of the application. Nothing ensures that the schema reverses
+ * it, so a value is also refused if a part would be read back as another type.
+ */
+export const encoderWith = <A>(
+  { decode }: Schema<A>,
+  encode: (value: A) => unknown
+): (value: A) => Result.Result<Stored<A>, Invalid> => {
+  const encoder = encoderOf(
+    guarded({ decode, encode: (value: A) => Result.succeed(encode(value)) })
+  )
+  return (value) =>
+    Result.flatMap(encoder(value), (stored) => {
+      const loss = lossOf(value, stored.value, typeSurvival(new Set()))
+      return loss === undefined ? Result.succeed(stored) : Arguments.invalid(loss)
+    })
+}
+
+/** Whether JSON can hold the value without the help of a schema. */
+export const isJson = (value: unknown): boolean => Result.isSuccess(encoderOf(UNCHECKED)(value))
 
 export const decoderOf = <A>({ decode }: Schema<A>) => (text: string): Result.Result<A, string> =>
   Result.flatMap(parse(text), decode)

@@ -19,13 +19,22 @@ import * as KeyRequests from "./KeyRequests.js"
 import * as Requests from "./Requests.js"
 import * as Traces from "./Traces.js"
 
+/** Like `setMany`, for values of any type. The second argument makes the request for one entry. */
+export const setManyWith = <V>(
+  ...given: Parameters<typeof Arguments.entries<V>>
+): Call.Checked<Revision, WriteError> =>
+  Result.map(
+    Arguments.entries(...given),
+    (calls) =>
+      Call.write(Requests.transaction(calls), ({ index }) => index, { ignoresReplies: true })
+  )
+
 export const setMany = (
   entries: Iterable<readonly [key: string, value: Value, options?: WriteOptions]>
 ): Call.Checked<Revision, WriteError> =>
-  Result.map(
-    Arguments.entries(entries, Arguments.set),
-    (calls) =>
-      Call.write(Requests.transaction(calls), ({ index }) => index, { ignoresReplies: true })
+  setManyWith(
+    entries,
+    (key, value, options) => Arguments.set(key, value, options, CallOptions.entry)
   )
 
 export const deleteMany = (keys: Iterable<string>): Call.OrEffect<number, WriteError> =>
@@ -44,7 +53,7 @@ export const setIfAbsent = (
   value: Value,
   options?: TtlOption
 ): Call.Checked<boolean, WriteError> =>
-  CallOptions.check(options, CallOptions.write).pipe(
+  CallOptions.check(options, CallOptions.ttl).pipe(
     Result.flatMap(({ ttl }) => Arguments.write(name, value, { ttl })),
     Result.map(({ key, words }) =>
       Call.write(Requests.ifRevision(key, 0, words), ({ answer }) => answer._tag === "List")

@@ -28,11 +28,17 @@ export const VALUE_LIMIT_BYTES = 8 * 1024 * 1024
  */
 export const LIMIT_BYTES = VALUE_LIMIT_BYTES + 1024 * 1024
 
+/** Memory that an argument takes besides its bytes. It counts towards the size of a request. */
+export const ARGUMENT_OVERHEAD_BYTES = 64
+
 /**
  * Maximum number of arguments and watched keys in one submission. A Redis client can send as many
  * in one request or transaction, where each counts as 64 bytes (wire/Resp.ts).
  */
-export const ARGUMENTS_LIMIT = LIMIT_BYTES / 64
+export const ARGUMENTS_LIMIT = LIMIT_BYTES / ARGUMENT_OVERHEAD_BYTES
+
+/** Maximum number of keys that one blocking command waits for. */
+export const WAITED_KEYS_LIMIT = 10_000
 
 /** The number of databases. */
 export const DATABASES = 16
@@ -293,7 +299,8 @@ const writeWatched = (
   return at
 }
 
-const sizeOfWords = (words: Words): number => {
+/** The length of the encoded arguments of one request. */
+export const sizeOfWords = (words: Words): number => {
   let size = VarInt.sizeOf(words.length)
   for (const { length } of words) size += VarInt.sizeOf(length) + length
   return size

@@ -4,6 +4,7 @@
  * keys reach them.
  */
 import { STEP_BYTES } from "../base/Steps.js"
+import * as Reply from "../contract/replies/Reply.js"
 
 /** Limits for the writes of one log entry, in bytes as commands/CommandCost.ts counts them. */
 export interface Sum {
@@ -71,8 +72,7 @@ export interface Limits extends Batches {
 const MIB = 1024 * 1024
 
 export const standard: Limits = {
-  // The maximum length of a string in Redis.
-  repliedBytes: 512 * MIB,
+  repliedBytes: Reply.LIMIT_BYTES,
   lookedAtOnceBytes: STEP_BYTES,
   lookedBytes: 1024 * STEP_BYTES,
   gatheredBytes: 64 * 1024,

@@ -30,7 +30,8 @@ export const make =
     const converter = Collections.converterOf<A, Schema<A>>(
       StandardSchema.toStored,
       schema,
-      options
+      options,
+      Forms.encodedCollection
     )
     const collection = Collections.fromConverter(converter)
     const calls = Collections.callsOf(converter)
@@ -57,7 +58,7 @@ export const make =
           parts,
           () => Collections.modifyCall(converter, key, change),
           options,
-          Forms.modify,
+          Forms.request,
           Option.getOrUndefined
         ),
       getOrSet: FastPaths.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),

@@ -18,8 +18,15 @@ export type {
 
 type Unit = "milli" | "second" | "minute" | "hour" | "day" | "week"
 
-/** A number of milliseconds, or a text such as `"5 minutes"` or `"5m"`. */
-export type Duration = number | `${number} ${Unit | `${Unit}s`}` | Options.ShortDuration
+/**
+ * A number of milliseconds, a text such as `"5 minutes"` or `"5m"`, or a `Temporal.Duration`
+ * without months and years.
+ */
+export type Duration =
+  | number
+  | `${number} ${Unit | `${Unit}s`}`
+  | Options.ShortDuration
+  | { readonly [Symbol.toStringTag]: "Temporal.Duration"; readonly milliseconds: number }
 
 /** Options of every call. */
 export interface CallOptions {

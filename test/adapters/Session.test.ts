@@ -168,7 +168,7 @@ it("refuses what is no cache, and a wrong option", () => {
     /expected the cache that connect/
   )
   expect(() => new SessionStore(cache, { client: 1 } as never)).toThrow(/no option client/)
-  expect(() => new SessionStore(cache, { ttl: "1d" } as never)).toThrow(/Pass milliseconds/)
+  expect(() => new SessionStore(cache, { ttl: "1 month" } as never)).toThrow(/Pass milliseconds/)
 })
 
 it("gives its callback the error of a cache that could not be opened", async () => {

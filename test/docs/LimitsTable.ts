@@ -17,7 +17,11 @@ import * as Pushes from "../../src/connect/server/Pushes.js"
 import * as ReplyQueue from "../../src/connect/server/ReplyQueue.js"
 import * as ClientCommand from "../../src/contract/ClientCommand.js"
 import * as Command from "../../src/contract/Command.js"
-import { ARGUMENTS_LIMIT } from "../../src/contract/Command.js"
+import {
+  ARGUMENT_OVERHEAD_BYTES,
+  ARGUMENTS_LIMIT,
+  WAITED_KEYS_LIMIT
+} from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
 import { TAGGED_LIMIT_MILLIS, TAGS_LIMIT } from "../../src/contract/LeaseCommand.js"
 import * as Denials from "../../src/kv/acl/Denials.js"
@@ -106,7 +110,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "total size of the arguments of one command",
       `${bytes(Resp.REQUEST_LIMIT_BYTES)}, where each argument counts as its length plus ` +
-      `${Resp.ARGUMENT_OVERHEAD_BYTES} bytes`,
+      `${ARGUMENT_OVERHEAD_BYTES} bytes`,
       "the command is refused: split it into several"
     ],
     [
@@ -367,7 +371,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     ],
     [
       "keys that one blocking command waits for",
-      number(Waiters.KEYS_LIMIT),
+      number(WAITED_KEYS_LIMIT),
       "the command is refused"
     ],
     [

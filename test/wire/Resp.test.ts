@@ -2,6 +2,7 @@ import { describe, expect, it } from "@effect/vitest"
 import * as fc from "fast-check"
 import * as Latin1 from "../../src/base/bytes/Latin1.js"
 import * as Command from "../../src/contract/Command.js"
+import { ARGUMENT_OVERHEAD_BYTES } from "../../src/contract/Command.js"
 import * as Resp from "../../src/wire/Resp.js"
 import { itHolds } from "../Properties.js"
 
@@ -252,7 +253,7 @@ describe("a request beyond the limits of the cache", () => {
   })
 
   it("is refused for the total size of its arguments, including empty ones", () => {
-    const many = Math.floor(Resp.REQUEST_LIMIT_BYTES / Resp.ARGUMENT_OVERHEAD_BYTES) + 1
+    const many = Math.floor(Resp.REQUEST_LIMIT_BYTES / ARGUMENT_OVERHEAD_BYTES) + 1
     const parser = new Resp.Parser()
     parser.push(bytes(`*${many}\r\n`))
     const some = bytes("$0\r\n\r\n".repeat(1000))

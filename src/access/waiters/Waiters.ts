@@ -30,9 +30,6 @@ import * as StoreReads from "../node/StoreReads.js"
 import type { Line, Place } from "./WaitQueues.js"
 import { WaitQueues } from "./WaitQueues.js"
 
-/** Maximum number of keys of one waiter. The caller of `add` checks it. */
-export const KEYS_LIMIT = 10_000
-
 /** Maximum number of keys of all waiters together. Further waiters are refused. */
 export const TOTAL_KEYS_LIMIT = 250_000
 

@@ -1,13 +1,15 @@
 /**
  * Stores the messages of Effect Cluster in the cache (StoredRequest.ts).
  */
-import { Context, Duration, Effect, Layer, Option, Result, Stream } from "effect"
+import { Context, Effect, Layer, Option, Result, Stream } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
 import { WithTransaction } from "effect/cluster/ClusterSchema"
 import * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Snowflake from "effect/cluster/Snowflake"
+import * as Durations from "../../api/Durations.js"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/Api.js"
+import type { DurationInput } from "../../cache/CacheService.js"
 import * as MessageInbox from "./MessageInbox.js"
 import * as Options from "./Options.js"
 import * as PrefixMark from "./PrefixMark.js"
@@ -25,7 +27,7 @@ export interface MessageStoreOptions {
    * workflow and all workflows that have called it have ended. Default: 1 day, and forever for
    * workflows.
    */
-  readonly keepFinished?: Duration.Input | undefined
+  readonly keepFinished?: DurationInput | undefined
 }
 
 /** How many requests are deleted at once. */
@@ -176,7 +178,7 @@ export const makeEncoded = (
   Effect.map(AdapterService.patient, (cache) => {
     const table = StoredRequest.tableOf(prefix)
     const inbox = MessageInbox.make(table.requests)
-    const update = change(table, Duration.toMillis(Duration.fromInputUnsafe(keepFinished)))
+    const update = change(table, Durations.toMillis(keepFinished))
     const run = <A>(
       request: Effect.Effect<A, RaftCache.WriteError | RaftCache.Undecodable, RaftCache.RaftCache>
     ) =>

@@ -1,14 +1,14 @@
 /**
  * Checks the options of an adapter, for callers without types. A mistake is a defect.
  */
-import type { Duration } from "effect"
 import { Effect, Result } from "effect"
 import * as OptionNames from "../../api/OptionNames.js"
 import * as Arguments from "../../cache/Arguments.js"
+import type { DurationInput } from "../../cache/CacheService.js"
 
 type Options<Name extends string> =
   & { readonly prefix: string }
-  & { readonly [_ in Name]?: Duration.Input | undefined }
+  & { readonly [_ in Name]?: DurationInput | undefined }
 
 type Checked<Name extends string> = { readonly prefix: string } & { readonly [_ in Name]?: number }
 

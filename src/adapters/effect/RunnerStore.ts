@@ -1,12 +1,12 @@
 /**
  * Stores the runners of Effect Cluster as keys of the cache, and their locks on shards as leases.
  */
-import type { Duration } from "effect"
 import { Effect, Exit, Layer, Option, Result, Schema, Scope } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
 import * as RunnerStorage from "effect/cluster/RunnerStorage"
 import * as AdapterService from "../../cache/AdapterService.js"
 import * as RaftCache from "../../cache/Api.js"
+import type { DurationInput } from "../../cache/CacheService.js"
 import * as Lease from "../../cache/Lease.js"
 import * as Listing from "./Listing.js"
 import * as Options from "./Options.js"
@@ -19,7 +19,7 @@ export interface RunnerStoreOptions {
    * How long the shards of a runner stay locked after it has died. If you set this, use the value
    * of `shardLockExpiration` in Effect Cluster's `ShardingConfig`. Both default to 35 seconds.
    */
-  readonly shardLockExpiration?: Duration.Input | undefined
+  readonly shardLockExpiration?: DurationInput | undefined
 }
 
 const Runner = Schema.Struct({
@@ -29,7 +29,7 @@ const Runner = Schema.Struct({
 })
 
 /** The shards that this process has locked. A lock ends when it is released or its lease ends. */
-const makeLocks = (prefix: string, ttl: Duration.Input) =>
+const makeLocks = (prefix: string, ttl: DurationInput) =>
   Effect.gen(function*() {
     const held = new Map<string, Scope.Closeable>()
     const release = (shard: string) =>

@@ -3,6 +3,7 @@
  * (docs/frameworks.md).
  */
 import { EventEmitter } from "node:events"
+import * as Durations from "../../api/Durations.js"
 import type { Given } from "../Opening.js"
 import { cacheOf, checkOptions } from "../Opening.js"
 import type { Entry } from "./OrderedKeys.js"
@@ -28,12 +29,15 @@ const textOf = (value: unknown): string => {
 }
 
 /**
- * A TTL from the environment is a text. The cache judges one that is no number, such as `"1h"`. For
- * Keyv, 0 means no TTL. For the cache, it means that the key has expired.
+ * A TTL from the environment is the text of a number. The cache refuses one that is no duration.
+ * For Keyv, 0 means no TTL. For the cache, it means that the key has expired.
  */
 const lifeOf = (ttl: number | undefined): Entry[2] => {
-  const millis = Number(ttl || 0)
-  return { ttl: Number.isNaN(millis) ? ttl : millis === 0 ? Infinity : Math.max(0, millis) }
+  const given = ttl || 0
+  const isNumeric = typeof given !== "object" && !Number.isNaN(Number(given))
+  const millis = isNumeric ? Number(given) : Durations.toMillis(given)
+  if (Number.isNaN(millis)) return { ttl }
+  return { ttl: isNumeric && millis === 0 ? Infinity : Math.max(0, millis) }
 }
 
 /**

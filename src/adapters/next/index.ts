@@ -1,4 +1,6 @@
 /** `raftcache/next`: the shared cache of self-hosted instances of Next.js (docs/frameworks.md). */
+import * as Durations from "../../api/Durations.js"
+import type { Duration } from "../../promise/Requests.js"
 import type { Given } from "../Opening.js"
 import { checkOptions } from "../Opening.js"
 import * as Builds from "./Build.js"
@@ -12,8 +14,8 @@ import * as UseCache from "./UseCache.js"
 export interface NextCacheOptions {
   /** The prefix of all keys. Each application needs its own prefix. Default `next:`. */
   readonly prefix?: string | undefined
-  /** For how many milliseconds a request waits for another instance's render. Default 3,000. */
-  readonly maxWait?: number | undefined
+  /** How long a request waits for another instance's render. Default 3 seconds. */
+  readonly maxWait?: Duration | undefined
   /**
    * Receives the errors that no request sees. By default, each kind of error is logged as a
    * warning, at most once a minute.
@@ -73,7 +75,7 @@ const make = (
   const internals = Internals.load()
   const own = internals && ownCacheOf(internals)
   if (own !== undefined) return own
-  const options = { prefix, maxWaitMillis: maxWait ?? MAX_WAIT_MILLIS, onError }
+  const options = { prefix, maxWaitMillis: Durations.toMillis(maxWait ?? MAX_WAIT_MILLIS), onError }
   const connection = new Connection(open, options)
   return joined(
     Incremental.classOf(connection, internals, Internals.serverDistDir()),
@@ -95,7 +97,7 @@ export const nextCache = (
   cache: Given | (() => Given),
   options: NextCacheOptions = {}
 ): NextCache => {
-  checkOptions(options, { prefix: "string", maxWait: "number", onError: "function" })
+  checkOptions(options, { prefix: "string", maxWait: "duration", onError: "function" })
   const { prefix = "next:" } = options
   if (typeof cache !== "function") return make(() => cache, prefix, options)
   const made: Map<string, NextCache> = Reflect.get(globalThis, MADE) ?? new Map()

@@ -9,15 +9,23 @@ import * as Names from "./Names.js"
 
 type Checked = Result.Result<unknown, Invalid>
 
-const FORM = { ...CallOptions.cached, example: `{ prefix: "app:", ttl: "5m" }` }
+const FORM: CallOptions.Form = {
+  owner: "cachedCalls",
+  names: CallOptions.cached.names.difference(new Set(CachedCalls.OMITTED)),
+  example: `{ prefix: "app:", ttl: "5m" }`
+}
 
-export const options = (given: unknown): Checked =>
-  Result.flatMap(CallOptions.check(given as Record<string, never>, FORM), (all) => {
-    const name = CachedCalls.OMITTED.find((each) => all[each] !== undefined)
-    return name === undefined ? Arguments.millis("ttl", all.ttl!) : Arguments.invalid(
+export const options = (given: unknown): Checked => {
+  const name = CachedCalls.OMITTED.find((each) => Object(given)[each] !== undefined)
+  return name === undefined
+    ? Result.flatMap(
+      CallOptions.check(given as Record<string, never>, FORM),
+      ({ ttl }) => Arguments.millis("ttl", ttl!)
+    )
+    : Arguments.invalid(
       `cachedCalls has no option ${name}. Call get(key, load, { ttl, tags }), or use cached`
     )
-  })
+}
 
 const ifFixed = <A>(
   given: A | ((value: never) => unknown) | undefined,

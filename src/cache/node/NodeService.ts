@@ -58,6 +58,8 @@ const send =
   (node: Pick<Node["Service"], "changeMembers" | "status">) =>
   (change: Change): Effect.Effect<number, WriteError> =>
     Wakeups.callback((resume) => {
+      const mistake = MembershipRefusals.mistakeIn(change, node.status().membership)
+      if (mistake !== undefined) return resume(new Invalid({ message: mistake }))
       node.changeMembers(change, (outcome) => {
         switch (outcome._tag) {
           case "MembershipChanged":

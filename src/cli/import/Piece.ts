@@ -2,9 +2,9 @@
  * What `raftcache import` has read about a key, and the commands that write it to the cluster.
  */
 import * as Limits from "../../contract/Command.js"
+import { ARGUMENT_OVERHEAD_BYTES } from "../../contract/Command.js"
 import * as Key from "../../contract/Key.js"
 import type { Command } from "../../live/RedisClient.js"
-import { ARGUMENT_OVERHEAD_BYTES } from "../../wire/Resp.js"
 
 export interface Field {
   readonly name: string

@@ -16,8 +16,6 @@ const exampleOf = (given: unknown): string => {
   return `"${address ?? "localhost:6379"}"`
 }
 
-export const messageOf = (given: unknown): string => {
-  const options = `{ at: ${exampleOf(given)} }`
-  return "at is not set. This option takes the addresses or URLs of the nodes. " +
-    `Call connect(${options}), or with Effect, RaftCache.layerClient(${options})`
-}
+export const messageOf = (given: unknown, entrance: string): string =>
+  "at is not set. This option takes the addresses or URLs of the nodes. " +
+  `Call ${entrance}({ at: ${exampleOf(given)} })`

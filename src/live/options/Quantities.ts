@@ -1,5 +1,5 @@
 /** Reads sizes and times as people write them, for options and flags alike. */
-import { Duration, Option, Predicate } from "effect"
+import * as Durations from "../../api/Durations.js"
 import { parseBytes } from "../../base/ByteSize.js"
 
 /** NaN if `given` is no number, and no text of one. */
@@ -20,54 +20,12 @@ export const toBytes = (given: unknown): number => {
     : Math.ceil(Number(count) * parseBytes(`1${unit}`)!)
 }
 
-const DAY_MILLIS = 86_400_000
-
-const UNIT_MILLIS = new Map(
-  Object.entries({
-    ms: 1,
-    s: 1000,
-    sec: 1000,
-    m: 60_000,
-    min: 60_000,
-    h: 3_600_000,
-    d: DAY_MILLIS,
-    w: 7 * DAY_MILLIS
-  })
-)
-
-/** The milliseconds of a text such as `5m`. NaN for anything else. */
-export const shortMillis = (given: unknown): number => {
-  const [, count, unit = ""] = typeof given === "string" && /^([\d.]+)\s*([a-z]+)$/.exec(given) ||
-    []
-  return Number(count) * (UNIT_MILLIS.get(unit) ?? NaN)
-}
-
-const UNIT = /^(week|day|hour|minute|(milli|micro|nano)?second)s$/
-
 /**
- * Whether an object names a duration, like `{ minutes: 5 }`. Effect takes any other object for
- * zero, also a `Date` and `{ minute: 5 }`, and a TTL of zero deletes the key.
+ * A setting often comes from a flag or a variable, so its text may be a plain number, which is
+ * milliseconds, and may have capitals or spaces. NaN if `given` is no duration.
  */
-const hasUnits = (input: object): boolean => {
-  const parts = Object.entries(input).filter(([, amount]) => amount !== undefined)
-  return parts.length > 0 &&
-    parts.every(([unit, amount]) => UNIT.test(unit) && typeof amount === "number" && !isNaN(amount))
-}
-
-/** The milliseconds of a duration of Effect. NaN for anything else. */
-export const effectMillis = (given: unknown): number => {
-  if (typeof given === "number") return given
-  if (Predicate.isObject(given) && !Duration.isDuration(given) && !hasUnits(given)) return NaN
-  return Option.match(Duration.fromInput(given as Duration.Input), {
-    onNone: () => NaN,
-    onSome: Duration.toMillis
-  })
-}
-
-/** A plain number is milliseconds. NaN if `given` is no duration. */
 export const toMillis = (given: unknown): number => {
-  if (typeof given === "number" || Number.isFinite(toNumber(given))) return toNumber(given)
-  const input = typeof given === "string" ? given.trim().toLowerCase() : given
-  const short = shortMillis(input)
-  return Number.isNaN(short) ? effectMillis(input) : short
+  if (typeof given !== "string") return Durations.toMillis(given)
+  const number = toNumber(given)
+  return Number.isFinite(number) ? number : Durations.toMillis(given.trim().toLowerCase())
 }

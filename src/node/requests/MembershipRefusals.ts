@@ -1,5 +1,8 @@
 /** Messages for operators that say why a change of the members was refused. */
 import type { MembershipRefusal } from "../../raft/Action.js"
+import { MEMBERS_LIMIT } from "../../service/Members.js"
+import type { Membership } from "../Node.js"
+import type { Change } from "./Memberships.js"
 
 /** Whether the same request may succeed a moment later. */
 export const isTemporary = (why: MembershipRefusal): boolean =>
@@ -20,4 +23,21 @@ const texts: Readonly<Record<MembershipRefusal, (members: string) => string>> = 
     `a node to add is already a member, or is given twice: members are ${members}`,
   NotMember: (members) => `a node to remove is not a member: members are ${members}`,
   NoVoterLeft: () => "no voting member would be left. Keep at least one voter"
+}
+
+/**
+ * Checks for mistakes that the Raft core does not detect, because it does not interpret addresses
+ * and has no limit of members. Returns the message for a refusal, if any.
+ */
+export const mistakeIn = ({ add, remove }: Change, { members }: Membership): string | undefined => {
+  const stay = members.filter(({ id }) => !remove.includes(id))
+  for (const { address, id } of add) {
+    const holder = stay.find((member) => member.address === address && member.id !== id)
+    if (holder !== undefined) return `${address} is already the address of ${holder.id}`
+  }
+  const added = add.filter(({ id }) => !members.some((member) => member.id === id))
+  const count = stay.length + added.length
+  return count > MEMBERS_LIMIT && added.length > 0
+    ? `${count} members are too many: the limit is ${MEMBERS_LIMIT}`
+    : undefined
 }

@@ -129,23 +129,6 @@ const readReplace: Read = ([old, added, ...rest]) =>
     ? SYNTAX_ERROR
     : change([added], [old], undefined)
 
-/**
- * Checks for mistakes that the Raft core does not detect, because it does not interpret addresses.
- * Returns the error to reply, if any.
- */
-const validate = ({ add, remove }: Change, { membership: { members } }: Status) => {
-  const stay = members.filter(({ id }) => !remove.includes(id))
-  for (const { address, id } of add) {
-    const holder = stay.find((member) => member.address === address && member.id !== id)
-    if (holder !== undefined) return `ERR ${address} is already the address of ${holder.id}`
-  }
-  const added = add.filter(({ id }) => !members.some((member) => member.id === id))
-  const count = stay.length + added.length
-  return count > Members.MEMBERS_LIMIT && added.length > 0
-    ? `ERR ${count} members are too many: the limit is ${Members.MEMBERS_LIMIT}`
-    : undefined
-}
-
 /** A URL with a password may be given in the place of an address. */
 const WITH_ADDRESSES = { conceal: concealing((at, words) => textOf(words[at]!).includes("@")) }
 
@@ -154,8 +137,8 @@ const begin =
   (words: Words, _client: unknown, server: Server, done: (write: WriteReply) => void): void => {
     const requested = read(words.slice(2))
     if (typeof requested === "string") return done((out) => out.error(requested))
-    const error = validate(requested, server.status())
-    if (error !== undefined) return done((out) => out.error(error))
+    const error = MembershipRefusals.mistakeIn(requested, server.status().membership)
+    if (error !== undefined) return done((out) => out.error(`ERR ${error}`))
     server.changeMembers(
       requested,
       (outcome) => done((out) => writeOutcome(outcome, server.status(), out))

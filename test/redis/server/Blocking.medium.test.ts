@@ -4,6 +4,7 @@ import { Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
 import * as Waiters from "../../../src/access/waiters/Waiters.js"
 import * as Command from "../../../src/contract/Command.js"
+import { WAITED_KEYS_LIMIT } from "../../../src/contract/Command.js"
 import * as Closing from "../../../src/redis/server/Closing.js"
 import * as RedisServer from "../../../src/redis/server/Server.js"
 import type { FakeNode } from "../FakeNode.js"
@@ -142,7 +143,7 @@ describe("a blocking pop", () => {
   it.effect("is refused for too many keys", () =>
     Effect.gen(function*() {
       const { ask } = yield* setUp
-      const keys = "k ".repeat(Waiters.KEYS_LIMIT + 1)
+      const keys = "k ".repeat(WAITED_KEYS_LIMIT + 1)
       expect(yield* ask(`BLPOP ${keys}0`)).toMatch(/^-ERR .* at most 10000 keys/)
     }))
 
