@@ -21,13 +21,24 @@ import * as StoredJson from "./StoredJson.js"
 import type * as Traces from "./Traces.js"
 import * as ValueCalls from "./ValueCalls.js"
 
-const checkPrefix = (prefix: unknown): Result.Result<string, Invalid> =>
-  typeof prefix === "string" ? Result.succeed(prefix) : Arguments.invalid(
-    `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
-  )
+const prefixOf = <A>(
+  { encode = identity, prefix }: Partial<CollectionCodec.Options<A>>
+): Result.Result<string, Invalid> =>
+  typeof prefix === "string"
+    ? Result.map(Arguments.callback("the option encode", encode), () => prefix)
+    : Arguments.invalid(
+      `the prefix is ${CallOptions.kindOf(prefix)}. Pass ${CallOptions.collection.example}`
+    )
 
 const BY_ENCODE = ". If the schema restores the value from JSON data, give the collection the " +
   "option encode, which makes that data"
+
+/** Advises the option `encode` only for a value that JSON cannot hold by itself. */
+const withAdvice = (error: Invalid, value: unknown): Invalid =>
+  error.reason !== undefined ||
+    Result.isSuccess(StoredJson.encoderOf(StoredJson.unchecked())(value))
+    ? error
+    : new Invalid({ message: error.message + BY_ENCODE })
 
 const lookUpAll = <A>(
   names: ReadonlyArray<string>,
@@ -48,11 +59,7 @@ const makeConverter = <A>(
   const { prefix = "", ttl } = Result.getOrElse(options, (): Partial<typeof given> => ({}))
   const codec = CollectionCodec.make(schema, Result.getOrElse(options, () => ({})))
   // Wrong options fail each request, and not the start of the application.
-  const checked = Result.flatMap(options, ({ encode = identity, prefix }) =>
-    Result.flatMap(
-      Arguments.callback("the option encode", encode),
-      () => checkPrefix(prefix)
-    ))
+  const checked = Result.flatMap(options, prefixOf)
   const lacksEncode = form.names.has("encode") && given?.encode === undefined
   /** The key in the cache. */
   const nameOf = (key: string): Result.Result<string, Invalid> =>
@@ -61,19 +68,14 @@ const makeConverter = <A>(
       (prefix) => Result.map(Arguments.name("the key", key), (key) => prefix + key)
     )
   const encode = (name: string, value: A) =>
-    Result.mapError(
-      codec.encode(value),
-      (error) =>
-        Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)(
-          lacksEncode && error.reason === undefined && !StoredJson.isJson(value)
-            ? new Invalid({ message: error.message + BY_ENCODE })
-            : error
-        )
-    )
+    Result.mapError(codec.encode(value), (error) => {
+      const about = Arguments.about(`${name.slice(0, StoredJson.SHOWN_LENGTH)} cannot be stored`)
+      return about(lacksEncode ? withAdvice(error, value) : error)
+    })
   /** Does without `Result.gen`, which would take longer than to encode a small value. */
-  const write = (key: string, value: A, given?: WriteOptions, form = CallOptions.write) =>
+  const write = (key: string, value: A, given?: WriteOptions, kind = CallOptions.write) =>
     Result.flatMap(
-      Result.all([nameOf(key), CallOptions.check(given, form)]),
+      Result.all([nameOf(key), CallOptions.check(given, kind)]),
       ([name, own]) => {
         const options = own.ttl === undefined && own.keepTtl !== true ? { ...own, ttl } : own
         return Result.map(encode(name, value), (stored) => ({

@@ -256,8 +256,5 @@ export const encoderWith = <A>(
     })
 }
 
-/** Whether JSON can hold the value without the help of a schema. */
-export const isJson = (value: unknown): boolean => Result.isSuccess(encoderOf(UNCHECKED)(value))
-
 export const decoderOf = <A>({ decode }: Schema<A>) => (text: string): Result.Result<A, string> =>
   Result.flatMap(parse(text), decode)

@@ -37,9 +37,6 @@ export const ARGUMENT_OVERHEAD_BYTES = 64
  */
 export const ARGUMENTS_LIMIT = LIMIT_BYTES / ARGUMENT_OVERHEAD_BYTES
 
-/** Maximum number of keys that one blocking command waits for. */
-export const WAITED_KEYS_LIMIT = 10_000
-
 /** The number of databases. */
 export const DATABASES = 16
 

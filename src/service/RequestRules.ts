@@ -13,6 +13,9 @@ export const REQUEST_TIMEOUT_MILLIS = 5_000
  */
 export const IMPORT_NAME = "raftcache-import"
 
+/** Maximum number of keys that one blocking command waits for. */
+export const WAITED_KEYS_LIMIT = 10_000
+
 /** Maximum number of pending writes. Further ones are refused. */
 export const PENDING_WRITES = 65_536
 

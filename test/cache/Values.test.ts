@@ -164,7 +164,7 @@ layer(layerFixedDate(), { excludeTestServices: true })("several keys", (it) => {
       const large = new Uint8Array(5 << 20)
       assert.match(
         yield* messageOf(RaftCache.setMany([["c", large], ["d", large]])),
-        /^Invalid: the request has 10485\d+ bytes, but the limit is 9437184$/
+        /^Invalid: the request has more than 9437184 bytes, which is the limit\. Split it/
       )
       assert.deepStrictEqual(yield* cache.get("c"), none)
     }))

@@ -17,11 +17,7 @@ import * as Pushes from "../../src/connect/server/Pushes.js"
 import * as ReplyQueue from "../../src/connect/server/ReplyQueue.js"
 import * as ClientCommand from "../../src/contract/ClientCommand.js"
 import * as Command from "../../src/contract/Command.js"
-import {
-  ARGUMENT_OVERHEAD_BYTES,
-  ARGUMENTS_LIMIT,
-  WAITED_KEYS_LIMIT
-} from "../../src/contract/Command.js"
+import { ARGUMENT_OVERHEAD_BYTES, ARGUMENTS_LIMIT } from "../../src/contract/Command.js"
 import * as Key from "../../src/contract/Key.js"
 import { TAGGED_LIMIT_MILLIS, TAGS_LIMIT } from "../../src/contract/LeaseCommand.js"
 import * as Denials from "../../src/kv/acl/Denials.js"
@@ -75,7 +71,7 @@ import {
 } from "../../src/redis/server/UnansweredRequests.js"
 import { READ_AT_ONCE_LIMIT } from "../../src/redis/state/Tracking.js"
 import { MEMBERS_LIMIT } from "../../src/service/Members.js"
-import { PENDING_BYTES, PENDING_WRITES } from "../../src/service/RequestRules.js"
+import { PENDING_BYTES, PENDING_WRITES, WAITED_KEYS_LIMIT } from "../../src/service/RequestRules.js"
 import * as Resp from "../../src/wire/Resp.js"
 
 const KIBIBYTE = 1024

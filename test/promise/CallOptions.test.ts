@@ -47,12 +47,12 @@ const expectOptions = (messages: Record<string, string>, expected: string): void
   expect(accepted.toSorted()).toEqual(expected.split(" ").filter(Boolean).toSorted())
   for (const [name, message] of Object.entries(messages)) {
     if (accepted.includes(name)) continue
+    expect(message).toContain(`has no option ${name}`)
     const [, advice] = message.split(`has no option ${name}`)
-    expect(advice, message).toBeDefined()
     // The advice of `setMany` is about its entries, which have a TTL.
     if (advice!.includes("in each entry")) continue
     const advised = Array.from(advice!.matchAll(/"(\w+)"\?|(\w+):/g), ([, a, b]) => a ?? b!)
-    expect(advised.filter((each) => messages[each]), message).toEqual([])
+    expect(advised.filter((each) => messages[each])).toEqual([])
   }
 }
 
@@ -96,7 +96,7 @@ describe("with promises", () => {
     ],
     [
       "acquireIfFree",
-      "signal reads ttl permits",
+      `${CALL} ttl permits`,
       async (o) => (await cache.lease.acquireIfFree("a", o))?.release()
     ],
     ["singleton", "signal reads ttl permits", (o) => cache.lease.singleton("a", () => {}, o)],
@@ -137,7 +137,10 @@ describe("with promises", () => {
   it("other advice does not name Effect either", async () => {
     const warnings: Array<unknown> = []
     const options = { prefix: "w:", ttl: 60_000, onError: (error: unknown) => warnings.push(error) }
-    await cache.cachedCalls(options).get("a", () => new (class Row {})())
+    await cache.cachedCalls(options).get("a", () =>
+      new (class Row {
+        readonly id = 1
+      })())
     await expect.poll(() => warnings).toHaveLength(1)
     for (
       const message of [
@@ -211,6 +214,6 @@ describe("with Effect", () => {
     const load = RaftCache.cachedCalls({ prefix: "w:", ttl: "1h", onError })
       .get("a", Effect.succeed(Option.some(1)))
     await runtime.runPromise(Effect.provide(load, Logger.layer([])))
-    await expect.poll(() => warnings.join()).toContain("use cached with a schema")
+    await expect.poll(() => warnings.join()).toContain("use cached with the option schema")
   })
 })

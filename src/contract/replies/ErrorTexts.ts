@@ -18,7 +18,7 @@ export const MALFORMED = "ERR the submitted command is malformed, or not one tha
   "send. Use connect() of the same version as the server"
 
 const TOO_LARGE =
-  /^ERR ((the|an) [\w ]{1,60} ((is|are) longer|(has|would have|names) more) than|string exceeds max)/
+  /^ERR ((the|an) [\w ]+ ((is|are) longer|(has|would have|names) more) than|string exceeds max)/
 
 /** `rest` names the limit, and says what to do. */
 export const tooLarge = (
