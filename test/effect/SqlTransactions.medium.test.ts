@@ -33,7 +33,7 @@ const makeShop = Effect.gen(function*() {
     prices: RaftCache.cached({
       prefix: "p:",
       ttl: "1h",
-      load: (_: number) => load,
+      load: (id: number) => Effect.annotateLogs(load, { id }),
       tags: () => ["t"]
     }),
     /** Runs an effect as another request would. */
@@ -123,7 +123,7 @@ test("a fiber that has outlived its transaction can invalidate", ({ change, pric
 
 test("inTransaction lets a loader of another source store its values", ({ sql }) =>
   Effect.gen(function*() {
-    const load = (_: number) => Effect.succeed("rate")
+    const load = (id: number) => Effect.succeed(id)
     const rates = RaftCache.cached({ prefix: "r:", ttl: "1h", load, inTransaction: () => false })
     yield* sql.withTransaction(rates.get(1))
     expect(yield* Keys.size("r:")).toBe(1)
