@@ -10,9 +10,11 @@ import { Lifetime } from "./Lifetime.js"
 export class LeaseWork {
   /** Ends when a closing cache waits for the work no longer. */
   readonly wait = new Lifetime()
+  /** Ends when it waits at most for work that has itself called `close`. */
+  readonly waitForOthers = new Lifetime()
   /** The names of the leases, by their tokens. */
   readonly #running = new Map<number, string>()
-  readonly #awaited = new Set<number>()
+  readonly #others = new Set<number>()
   #isClosing = false
 
   get isRunning(): boolean {
@@ -23,26 +25,30 @@ export class LeaseWork {
 
   begin({ name, token }: Grant): void {
     this.#running.set(token, name)
-    this.#awaited.add(token)
+    this.#others.add(token)
   }
 
   end(token: number): void {
     this.#running.delete(token)
-    this.ignore(token)
+    this.closes(token)
   }
 
-  /** The work goes on, but a closing cache does not wait for it. */
-  ignore(token: number): void {
-    this.#awaited.delete(token)
-    if (this.#isClosing && this.#awaited.size === 0) this.wait.finish(Exit.void)
+  /** The work has called `close`, and may not end before that call returns. */
+  closes(token: number): void {
+    this.#others.delete(token)
+    this.#review()
   }
 
   /** The cache begins to close, and no further work begins. `deadline` limits the wait. */
   close(deadline: (giveUp: () => void) => Cancel): void {
     this.#isClosing = true
-    const finish = (): void => this.wait.finish(Exit.void)
-    if (this.#awaited.size === 0) finish()
-    else this.wait.onEnd(deadline(finish))
+    this.#review()
+    if (this.isRunning) this.wait.onEnd(deadline(() => this.wait.finish(Exit.void)))
+  }
+
+  #review(): void {
+    if (this.#isClosing && this.#others.size === 0) this.waitForOthers.finish(Exit.void)
+    if (this.#isClosing && !this.isRunning) this.wait.finish(Exit.void)
   }
 
   /** Tells the application of the leases that a closed cache leaves behind. */
@@ -53,7 +59,7 @@ export class LeaseWork {
     return Effect.logWarning(
       `the lease ${JSON.stringify(name)} lasts until its TTL ends${others}, because its work ` +
         "still runs while the cache is closed. End the work when its lease is lost, within " +
-        "requestTimeout, and close the cache outside of it"
+        "requestTimeout"
     )
   })
 }

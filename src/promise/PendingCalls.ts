@@ -27,6 +27,8 @@ export class PendingCalls {
   /** The tokens of the leases whose work the caller belongs to. */
   readonly #holding = new AsyncContext.AsyncLocalStorage<ReadonlyArray<number>>()
   readonly #operations = new Set<Promise<unknown>>()
+  /** Resolves when `close` waits at most for the work that has called it. */
+  readonly #othersEnded = Promise.withResolvers<void>()
   #awaitsLoads = true
   #isClosing = false
   #closed: Promise<void> | undefined
@@ -113,13 +115,25 @@ export class PendingCalls {
    * `requestTimeout`. A node waits only for that work.
    */
   close(closeNow: () => Promise<void>): Promise<void> {
-    const { alarms, intake, leaseWork, lifetime, loading, local, timeoutMillis } = this.#requests
-    // Work that calls `close` may wait for it.
-    for (const token of this.#heldTokens()) leaseWork.ignore(token)
-    if (local !== undefined) {
-      intake.finish(Exit.void)
-      return new Promise((resolve) => leaseWork.wait.onEnd(() => resolve(closeNow())))
-    }
+    const { leaseWork, local } = this.#requests
+    const tokens = this.#heldTokens()
+    for (const token of tokens) leaseWork.closes(token)
+    const closed = local === undefined ? this.#closeClient(closeNow) : this.#closeNode(closeNow)
+    if (tokens.length === 0) return closed
+    // The work may wait for this call, but a signal handler that it has added does not. So the call
+    // returns when all else has ended, and the cache keeps the lease until the work has, too.
+    return Promise.race([closed, this.#othersEnded.promise])
+  }
+
+  #closeNode(closeNow: () => Promise<void>): Promise<void> {
+    const { intake, leaseWork } = this.#requests
+    intake.finish(Exit.void)
+    leaseWork.waitForOthers.onEnd(() => this.#othersEnded.resolve())
+    return new Promise((resolve) => leaseWork.wait.onEnd(() => resolve(closeNow())))
+  }
+
+  #closeClient(closeNow: () => Promise<void>): Promise<void> {
+    const { alarms, intake, leaseWork, lifetime, loading, timeoutMillis } = this.#requests
     if (this.#isInLoad()) this.#awaitsLoads = false
     this.#review()
     return this.#closed ??= new Promise<void>((resolve) => {
@@ -139,7 +153,7 @@ export class PendingCalls {
       loading.refreshes.close(() => loading.turns.first(() => this.#review()))
       lifetime.onEnd(stop)
       intake.finish(Exit.void)
-      leaseWork.wait.onEnd(() => this.#review())
+      for (const each of [leaseWork.waitForOthers, leaseWork.wait]) each.onEnd(() => this.#review())
       // Libraries such as Keyv pass a call on some microtasks after the program has made it.
       loading.turns.first(() => void Promise.allSettled(this.#operations).then(drain))
     }).finally(() => this.#isClosing = false)
@@ -148,9 +162,10 @@ export class PendingCalls {
   /** Lets `close` go on if nothing is left to wait for. */
   #review(): void {
     if (!this.#isClosing || this.#counts.plain > 0) return
-    if (this.#requests.leaseWork.wait.end === undefined) return
-    const hasLoads = this.#counts.loading > 0 || this.#requests.loading.refreshes.areAwaited
-    if (!hasLoads || !this.#awaitsLoads) this.#stopWaiting?.()
+    const { leaseWork, loading } = this.#requests
+    if (this.#awaitsLoads && (this.#counts.loading > 0 || loading.refreshes.areAwaited)) return
+    if (leaseWork.waitForOthers.end !== undefined) this.#othersEnded.resolve()
+    if (leaseWork.wait.end !== undefined) this.#stopWaiting?.()
   }
 
   #heldTokens(): ReadonlyArray<number> {

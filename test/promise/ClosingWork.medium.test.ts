@@ -79,7 +79,7 @@ describe.each(["client", "node"] as const)("close of a %s", (kind) => {
     expect(warnings).toEqual([expect.stringContaining(`the lease "job" lasts until its TTL ends`)])
   })
 
-  it("from within the work waits for other work, but not for itself", async () => {
+  it("from within the work waits for other work, and releases when its own has ended", async () => {
     const { cache, holders } = await start(600_000)
     await new Promise((begun) =>
       void codeOf(cache.lease.hold("other", async ({ lost }) => {
@@ -88,9 +88,32 @@ describe.each(["client", "node"] as const)("close of a %s", (kind) => {
         for (let count = 0; count < 20; count++) await cache.increment("n")
       }, LONG))
     )
-    const inner = () => cache.lease.hold("inner", () => cache.close(), LONG)
+    const all = () => Promise.all(["outer", "inner", "other"].map(holders))
+    let seen: unknown
+    const work = async () => {
+      await cache.close()
+      seen = [await all(), await cache.get("n")]
+    }
+    const inner = () => cache.lease.hold("inner", work, LONG)
     expect(await codeOf(cache.lease.hold("outer", inner, LONG))).toBe("LeaseLost")
-    expect(await Promise.all(["outer", "inner", "other"].map(holders))).toEqual([1, 1, 0])
+    await cache.close()
+    expect([seen, await all()]).toEqual([[[1, 1, 0], "20"], [0, 0, 0]])
+  })
+
+  it("lets the listeners of lost make calls", async () => {
+    const { cache } = await start(60_000)
+    const [begun, saved] = [Promise.withResolvers<void>(), Promise.withResolvers<unknown>()]
+    const save = async () => {
+      for (let count = 0; count < 20; count++) await cache.increment("n")
+    }
+    void codeOf(cache.lease.hold("job", ({ lost }) => {
+      lost.addEventListener("abort", () => saved.resolve(codeOf(save())))
+      begun.resolve()
+      return saved.promise
+    }, LONG))
+    await begun.promise
+    await cache.close()
+    expect(await saved.promise).toBe("none")
   })
 
   it("with Effect waits for the finalizers of work that runs outside its scope", async () => {

@@ -7,7 +7,7 @@ import * as SqlTransactions from "./SqlTransactions.js"
 const CONCURRENCY = 256
 
 /** What is to be repeated, by transaction or savepoint. */
-const pending = new WeakMap<object, Array<Effect.Effect<void>>>()
+const pending = new WeakMap<object, Set<Effect.Effect<void>>>()
 
 /**
  * Only a client has `afterCommit`, so this makes one without a connection. Its modules are imported
@@ -22,24 +22,27 @@ const afterCommit = (transactionService: Transaction, effect: Effect.Effect<void
     const client = yield* Sql.make({ ...unused, driver: "none", transactionService }).pipe(
       Effect.provideServiceEffect(Reactivity.Reactivity, Reactivity.make)
     )
-    // It dies in a fiber that has outlived its transaction, which leaves nothing to wait for.
-    yield* Effect.catchDefect(client.afterCommit(effect), () => Effect.void)
+    yield* client.afterCommit(effect)
   })
 
 /**
  * Runs `effect` after the commit of each transaction that is open. Effect runs such callbacks one
- * after the other, so all effects of a transaction share one.
+ * after the other, so the first one runs all effects of its transaction.
  */
 export const repeat = <R>(effect: Effect.Effect<void, never, R>): Effect.Effect<void, never, R> =>
   Effect.contextWith((context: Context.Context<R>) =>
     Effect.forEach(SqlTransactions.openIn(context), (transaction) => {
       const level = Context.getUnsafe(context, transaction)
-      const effects = pending.get(level) ?? []
-      pending.set(level, effects)
-      if (effects.push(Effect.provideContext(effect, context)) > 1) return Effect.void
-      const all = Effect.suspend(() =>
-        Effect.all(effects, { concurrency: CONCURRENCY, discard: true })
-      )
-      return Effect.uninterruptible(afterCommit(transaction, all))
+      const effects = pending.get(level) ?? new Set()
+      const own = Effect.provideContext(effect, context)
+      pending.set(level, effects.add(own))
+      const flush = Effect.suspend(() => {
+        const all = [...effects]
+        effects.clear()
+        return Effect.all(all, { concurrency: CONCURRENCY, discard: true })
+      })
+      // It dies in a fiber that has outlived its transaction, which leaves nothing to wait for.
+      const forget = () => Effect.sync(() => effects.delete(own))
+      return Effect.catchDefect(afterCommit(transaction, flush), forget)
     }, { discard: true })
   )
