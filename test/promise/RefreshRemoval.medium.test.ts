@@ -34,6 +34,15 @@ it.each(
     })
 )
 
+it("but waits for a cluster that is only slow, and stores its value", () =>
+  simulate({ seeds: 1, nodes: 1 }, async (cluster) => {
+    const cache = await connect({ at: cluster.url, log: () => {} })
+    const load = () => cluster.pause("n1", 1_500).then(() => 6)
+    await cache.cached({ ...options, load }).refresh("tea")
+    await cluster.sleep("5s")
+    expect(await cache.keys.size("price:")).toBe(1)
+  }))
+
 it("before it returns, if its value is too large", async () => {
   await using cache = await openMemory()
   let value = "old"
