@@ -120,6 +120,7 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
 
     const layerOf = ({ disk, id, redisPort }: Member) => {
       const world: World = {
+        foundsAtOnce: true,
         gate: { isOpen: (peer) => isReachable(id) && isReachable(peer) },
         ...(data === undefined ? { storage: inMemory(disk) } : {})
       }

@@ -26,6 +26,8 @@ export const text = `Run one node of a cluster
       Begin a new cluster, together with the other nodes in LIST.
   raftcache --id ID --join HOST:REDIS-PORT --listen HOST:PEER-PORT [options]
       Add a new node to a running cluster.
+  raftcache --id ID --listen HOST:PEER-PORT [options]
+      Start a node that has data. This never begins a cluster.
 
 Each node has two ports: the peer port for the other nodes, and the Redis port
 for clients. Use three or five nodes: the cluster works while a majority runs.

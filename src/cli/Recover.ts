@@ -268,8 +268,9 @@ export const nextSteps = (
     ""
   ].join("\n")
 
+/** With `--peers`, the command would found another cluster if the folder were ever lost. */
 const startCommand = (location: string, { address, id }: NewMember): string =>
-  ShellCommand.of(["raftcache", "--id", id, "--peers", `${id}=${address}`, "--data", location])
+  ShellCommand.of(["raftcache", "--id", id, "--listen", address, "--data", location])
 
 const print = (text: string) => Effect.sync(() => void process.stdout.write(text))
 

@@ -37,21 +37,57 @@ export const isStranger = ({ bootstrap, entries, snapshot }: Recovered): boolean
  * added the node with `raftcache members add` before its first start. But the learner may also be
  * this node with an earlier data folder. In that case, the nodes that know the earlier folder
  * refuse this node's connections (node/log/KnownPeers.ts).
+ *
+ * Waits for the first leader of a new cluster, because until then its id may change.
  */
 export const introduce = (
   self: Member,
   join: Join
 ): Effect.Effect<string, RedisClientError> =>
   Effect.gen(function*() {
-    const reply = RedisClient.fieldsOf(yield* ask(join, ["RAFT", "MEMBERS"]))
-    const members = Array.isArray(reply["members"]) ? reply["members"] : []
-    const known = members.map(RedisClient.fieldsOf).find(({ id }) => id === self.id)
+    const look = Effect.map(ask(join, ["RAFT", "MEMBERS"]), (value) => viewOf(value, self))
+    let view = yield* look
+    if (view.isUnfounded) {
+      if (view.known !== undefined) {
+        return yield* new RedisClientError({ reason: "Refused", message: needsPeers(self, view) })
+      }
+      yield* Effect.logWarning(awaitsFounders(view))
+      view = yield* Effect.repeat(Effect.delay(look, RETRY_MILLIS), {
+        while: (it) => it.isUnfounded
+      })
+    }
+    const { clusterId, known } = view
     const address = Members.formatAddress(self)
     if (known === undefined || known["role"] === "learner" && known["address"] === address) {
-      return String(reply["cluster_id"])
+      return clusterId
     }
     return yield* new RedisClientError({ reason: "Refused", message: explainTakenId(self, known) })
   })
+
+/** What a member's reply to `RAFT MEMBERS` says to the node `self`. */
+const viewOf = (value: RespValue.Value, self: Member) => {
+  const reply = RedisClient.fieldsOf(value)
+  const listed = Array.isArray(reply["members"]) ? reply["members"] : []
+  const members = listed.map(RedisClient.fieldsOf)
+  return {
+    clusterId: String(reply["cluster_id"]),
+    known: members.find(({ id }) => id === self.id),
+    peers: members.map(({ address, id }) => `${String(id)}=${String(address)}`).join(),
+    // The first leader logs a configuration at once, to raise the feature level.
+    isUnfounded: Number(reply["index"]) === 0 && members.length > 0 && !reply["leader_id"]
+  }
+}
+
+type View = ReturnType<typeof viewOf>
+
+const needsPeers = ({ id }: Member, { peers }: View): string =>
+  `the cluster has never had a leader, and its first election needs ${id}, so ${id} cannot join ` +
+  `it. Start ${id} with --peers ${peers} (variable RAFTCACHE_PEERS). If the cluster is not new, ` +
+  "data folders are missing: see docs/recovery.md#a-lost-data-folder"
+
+const awaitsFounders = ({ peers }: View): string =>
+  "cannot join the cluster yet, because it has never had a leader. Its first election needs all " +
+  `initial members, each started with --peers ${peers}. This node waits for that`
 
 const explainTakenId = ({ id }: Member, { address, role }: RedisClient.Fields): string =>
   role === "learner"

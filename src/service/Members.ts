@@ -20,6 +20,8 @@ export const MEMBERS_LIMIT = 9
 
 const ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/
 
+export const isId = (text: string): boolean => ID.test(text)
+
 export const PORT_LIMIT = 65_535
 
 /**
@@ -106,6 +108,6 @@ export const toNew = (member: Member): NewMember => ({
 
 /** Why nodes with empty logs elect no leader (raft/election/Election.ts), and what to do. */
 export const NEEDS_FOUNDERS =
-  "A new cluster needs all its members for its first election, so start them all. If the cluster " +
+  "A new cluster needs all its members for its first election, so start them all with the same --peers. If the cluster " +
   "is not new, data folders are missing: see docs/recovery.md#a-lost-data-folder. If it has " +
   "never served a request and a member or its folder is lost, start all nodes with empty folders"

@@ -47,11 +47,11 @@ describe("the command that repeats a seed", () => {
 })
 
 it.each<[NodeJS.Platform, string, string]>([
-  ["linux", "/srv/a\\b", `'n1=[::1]:1' --data '/srv/a\\b'`],
-  ["darwin", "/My Files/n1", `'n1=[::1]:1' --data '/My Files/n1'`],
-  ["win32", "C:\\My Files\\n1\\", `"n1=[::1]:1" --data "C:/My Files/n1/"`]
+  ["linux", "/srv/a\\b", `'[::1]:1' --data '/srv/a\\b'`],
+  ["darwin", "/My Files/n1", `'[::1]:1' --data '/My Files/n1'`],
+  ["win32", "C:\\My Files\\n1\\", `"[::1]:1" --data "C:/My Files/n1/"`]
 ])("the command that starts a restored node is quoted on %s", (platform, location, rest) => {
   pretend(platform)
   expect(Recover.nextSteps(location, {} as DataFolder, { id: "n1", address: "[::1]:1" }))
-    .toContain(`Start it: raftcache --id n1 --peers ${rest}\n`)
+    .toContain(`Start it: raftcache --id n1 --listen ${rest}\n`)
 })

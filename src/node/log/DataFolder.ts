@@ -58,12 +58,12 @@ const Contents = Schema.fromJsonString(Schema.Struct({
 export type DataFolder = typeof Contents.Type
 
 export interface Options {
-  /** 16 hex digits. Used only for a new folder; an existing folder keeps its id. */
+  /** 16 hex digits. Used only for a new folder, and for one that is `corrected`. */
   readonly clusterId: string
   readonly nodeId: string
   /**
    * Addresses of the initial voters, including this node. Empty if this node is to join an existing
-   * cluster. Used only for a new folder.
+   * cluster. Used like `clusterId`.
    */
   readonly members: Addresses
 }
@@ -89,6 +89,16 @@ export const open = (options: Options): Effect.Effect<DataFolder, Failure, Disk>
     }
     return files.includes(FILE) ? yield* load(options) : yield* create(options)
   })
+
+/**
+ * The identity of a blank folder whose node is started with `options`. It takes corrected addresses,
+ * but no other members. The old members may have elected a leader without this node, and a majority
+ * of them then keeps its list. So a new list can found no second cluster only if it needs them, too.
+ */
+export const corrected = (self: DataFolder, { clusterId, members }: Options): DataFolder => {
+  const [before, now] = [self.members, members].map((each) => Object.keys(each).sort().join())
+  return now !== "" && now === before ? { ...self, clusterId, members } : self
+}
 
 /** The initial configuration of the cluster, empty if this node was started to join one. */
 export const bootstrap = ({ members }: DataFolder): Configuration =>

@@ -42,6 +42,7 @@ export const layer = (nodeId: string): Layer.Layer<Storage> =>
           identity: { clusterId, nodeId, incarnation },
           start: 1,
           lineage: { start: 1, processes: [incarnation] },
+          isBlank: true,
           hardState: { term: 0, vote: undefined },
           mayLackEntries: false,
           bootstrap: Configurations.bootstrap([nodeId]),

@@ -223,6 +223,34 @@ export const marked = (location: string, mark: string): StorageError =>
       "to accept the loss."
   )
 
+const ifFolderIsLost = (caller: string): string =>
+  "If the node's own folder is misplaced or not mounted, put it back. If it is lost, start a new " +
+  `node in its place: ${JoinCommand.replace("ID")}. If ${caller} was started by mistake, or with ` +
+  "other --peers, or its cluster is no longer needed, stop it"
+
+/** The error for a node that does not found a cluster, because `caller` has dialled it. */
+export const dialled = (location: string, self: string, caller: string): StorageError =>
+  foreign(
+    location,
+    `it has no data, but ${caller} dials ${self} as a member of another cluster, so ${self} ` +
+      `founds no cluster by itself. ${ifFolderIsLost(caller)}.`
+  )
+
+const splitBy = (caller: string): string =>
+  `the node has founded a cluster in it, but ${caller} then dialled it as a member of another ` +
+  `cluster, which lacks the writes of this folder. ${ifFolderIsLost(caller)}`
+
+/** The error for a node that has founded a cluster before `caller` dialled it. */
+export const split = (location: string, caller: string, mark: string): StorageError =>
+  foreign(location, `${splitBy(caller)}, and delete the file "${mark}" in the folder.`)
+
+export const unmarkedSplit = (location: string, caller: string, cause: unknown): StorageError =>
+  foreign(
+    location,
+    `${splitBy(caller)}. Stop the service, because nothing keeps the node from starting there: ` +
+      describe(cause)
+  )
+
 export const otherFormat = (location: string, file: string, formatVersion: number): StorageError =>
   new StorageError({
     reason: "Version",

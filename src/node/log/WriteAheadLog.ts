@@ -47,7 +47,9 @@ const make = (
       recovered
     let log = recovered.entries.after(beginning.base.index)
     const mayLackEntries = hasLostEntries(opened, recovered, disk.bootId)
-    const folder = yield* DataFolder.countStart(opened, mayLackEntries)
+    const isBlank = hardState.term === 0 && lastIndex === 0 && opened.bumpIndexTo === undefined
+    const corrected = isBlank ? DataFolder.corrected(opened, options) : opened
+    const folder = yield* DataFolder.countStart(corrected, mayLackEntries)
     const identity = yield* makeIdentity(folder)
     const { clusterId, incarnation, nodeId, processes = [], start } = folder
     const { base, snapshot } = beginning
@@ -66,8 +68,9 @@ const make = (
         identity: { clusterId, nodeId, incarnation },
         start,
         lineage: { start, processes },
-        bootstrap: DataFolder.bootstrap(opened),
+        bootstrap: DataFolder.bootstrap(folder),
         hardState,
+        isBlank,
         mayLackEntries,
         bumpIndexTo: folder.bumpIndexTo,
         snapshot: EntryIds.equals(snapshot.id, EntryIds.zero) ? undefined : snapshot,

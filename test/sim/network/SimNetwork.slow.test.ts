@@ -24,6 +24,7 @@ const storage = (incarnation: string, knownPeers: KnownPeers): Layer.Layer<Stora
       identity: { clusterId: "0123456789abcdef", nodeId: "any", incarnation },
       start: 1,
       lineage: { start: 1, processes: [incarnation] },
+      isBlank: false,
       mayLackEntries: false,
       hardState: { term: 0, vote: undefined },
       bootstrap: Configurations.none,

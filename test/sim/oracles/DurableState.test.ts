@@ -27,6 +27,7 @@ const found = (
   start: 1,
   lineage: { start: 1, processes: ["first"] },
   hardState: { term, vote },
+  isBlank: false,
   mayLackEntries: false,
   bootstrap: Configurations.none,
   snapshot: undefined,
