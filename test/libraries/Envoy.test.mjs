@@ -59,6 +59,22 @@ describe("the proxy", () => {
     expect((await client.send("GET", "k")).message).toMatch(/^NOAUTH/)
   })
 
+  it("takes its password with the user name default, too", async () => {
+    const client = closing(await RespClient.connect(ring.proxy.port))
+    expect(await client.send("AUTH", "default", ring.proxy.password)).toBe("OK")
+  })
+
+  it("admits nobody if its password is empty", async () => {
+    const { client, envoy } = await ring.startProxy(ring.clusters, "")
+    for (const login of [[""], ["default", ""], ["", ""], ["default", "any"]]) {
+      expect(await client.send("AUTH", ...login)).toBeInstanceOf(Refusal)
+    }
+    await client.send("HELLO", "2", "AUTH", "default", "")
+    expect((await client.send("GET", "k")).message).toMatch(/^NOAUTH/)
+    client.close()
+    await envoy.signal("SIGKILL")
+  })
+
   it("places keys by the names of the clusters, as every shipped version must", async () => {
     await setAll(await connect(), "1")
     const [inFirst] = await keysOfEach()

@@ -42,10 +42,13 @@ export const start = async (harness, startEnvoy) => {
     if (node.running === undefined) await node.start({ environment })
     await eventually(async () => (await fetch(`http://${http}/readyz`)).ok || undefined)
   }
-  const startProxy = async (behind = clusters) => {
+  const startProxy = async (behind = clusters, password = PASSWORDS.PASSWORD) => {
     const [ports, file] = [await freePorts(3), join(temporaryFolder(), "envoy.yaml")]
     writeFileSync(file, configOf(behind, ports))
-    const envoy = startEnvoy(["-c", file, "--concurrency", "2", "--disable-hot-restart"], PASSWORDS)
+    const envoy = startEnvoy(["-c", file, "--concurrency", "2", "--disable-hot-restart"], {
+      ...PASSWORDS,
+      PASSWORD: password
+    })
     await envoy.said(/starting workers/)
     const door = doorOf(ports[0], PASSWORDS.PASSWORD)
     return { ...door, envoy, client: await eventually(() => door.connect().catch(() => undefined)) }
