@@ -205,6 +205,17 @@ groups:
           summary: "No key expires for {{ $value }} s. If the clocks are right: raftcache reset-time"
           runbook: docs/recovery.md#clock-skew
 
+      # The metric stays above 0 for an hour.
+      - alert: RaftcacheLogTimeReset
+        expr: raftcache_log_time_reset_seconds > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The log time was set back by {{ $value }} s. Keys that got a TTL while it was ahead
+            expire too late: delete them, or set their TTLs again
+          runbook: docs/recovery.md#clock-skew
+
       - alert: RaftcacheDamagedFile
         expr: increase(raftcache_damaged_files_total[1d]) > 0
         labels:

@@ -14,6 +14,7 @@ import type { Entry } from "./Request.js"
 import { findWellFormed, needsMemory, run } from "./Request.js"
 import { isKill } from "./scripts/Trial.js"
 import { guardOf, needsLog } from "./store/Guard.js"
+import { reportedMillis } from "./store/LastReset.js"
 import { transact } from "./Transaction.js"
 
 /**
@@ -106,6 +107,9 @@ function* resetTime({ index, store, writer }: Entry, millis: number): Steps.Step
   const aheadMillis = store.timeMillis - millis
   if (aheadMillis <= 0) return writer.integer(0)
   store.timeResetIndex = index
+  // A small reset must not hide a large one that is still reported.
+  const byMillis = Math.max(aheadMillis, reportedMillis(store.lastReset, millis))
+  store.lastReset = { toMillis: millis, byMillis }
   // What has expired but is only hidden would come back.
   while (store.nextExpiryMillis <= store.timeMillis) {
     store.advance(store.timeMillis, index)

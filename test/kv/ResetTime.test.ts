@@ -4,6 +4,7 @@ import * as Levels from "../../src/contract/Levels.js"
 import { NOT_UNDERSTOOD } from "../../src/contract/replies/ErrorTexts.js"
 import * as Machine from "../../src/kv/Machine.js"
 import { REMOVALS_LIMIT } from "../../src/kv/store/Expiry.js"
+import { reportedMillis } from "../../src/kv/store/LastReset.js"
 import { ScriptReplica } from "./scripts/ScriptReplica.js"
 
 const [NOW, DAY] = [1_000_000, 86_400_000]
@@ -64,6 +65,23 @@ describe("setting the log's time back", () => {
     expect(Machine.proposeTime(replica.store, 2)).toEqual(
       Command.encode({ _tag: "Time", millis: 2 })
     )
+  })
+
+  it("is reported for an hour with its size, which a smaller reset does not hide", () => {
+    const replica = new ScriptReplica()
+    const reset = (millis: number, byMillis: number) => {
+      replica.apply({ _tag: "Time", millis: millis + byMillis })
+      replica.apply({ _tag: "ResetTime", millis })
+    }
+    const reported = (millis: number) => reportedMillis(replica.store.lastReset, millis)
+    const HOUR = 3_600_000
+    expect(reported(NOW)).toBe(0)
+    reset(NOW, DAY)
+    expect([reported(NOW + HOUR - 1), reported(NOW + HOUR)]).toEqual([DAY, 0])
+    reset(NOW + 1, 5)
+    expect(reported(NOW + 1)).toBe(DAY)
+    reset(NOW + 2 * HOUR, 5)
+    expect(reported(NOW + 2 * HOUR)).toBe(5)
   })
 
   it("never advances the time, and does nothing below its level", () => {

@@ -97,6 +97,12 @@ describe("a clock that is a day ahead", () => {
     await node.program.said(/log's time is no longer ahead/)
     await send(node, "SET", "code", "123456", "PX", "50")
     await until(async () => await send(node, "GET", "code") === null)
+
+    const noted = { code: 0, text: expect.stringMatching(/note: .* set back by 86\d{3} s.*Delete/) }
+    expect(await run(`doctor --wait 30s ${at(node)}`)).toMatchObject(noted)
+    await node.end("SIGTERM")
+    await node.start()
+    expect(await run(`doctor --wait 30s ${at(node)}`)).toMatchObject(noted)
   })
 })
 

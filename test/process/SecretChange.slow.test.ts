@@ -6,7 +6,8 @@ import { afterEach, assert, it } from "@effect/vitest"
 import { randomBytes } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
+import { cleanUp, Cluster, type Node, temporaryFolder } from "./Cluster.js"
+import { Program } from "./Program.js"
 import { Load } from "./RollingLoad.js"
 
 const A_WHILE = 10
@@ -30,6 +31,7 @@ it("a cluster changes from the clear to a secret to a new one, and loses no writ
   const cluster = await Cluster.start()
   const load = new Load(cluster)
   await load.more(10 * A_WHILE)
+  const modes = new Map<Node, string>()
   for (const [mode, lines] of rounds) {
     writeFileSync(file, `${lines.join("\n")}\n`)
     for (const node of cluster.nodes) {
@@ -41,6 +43,14 @@ it("a cluster changes from the clear to a secret to a new one, and loses no writ
       })
       await cluster.leader(node)
       await load.more(A_WHILE)
+      const doctor = new Program(["doctor", "--wait", "60s", "--at", `127.0.0.1:${node.redisPort}`])
+      assert.strictEqual((await doctor.ended).code, 0, doctor.output)
+      modes.set(node, mode)
+      const isOpen = [...modes.values()].some((each) => each !== "require")
+      assert.match(
+        doctor.standardOutput,
+        isOpen ? /^n\d is the leader, but .* peer port/ : /^all is well/
+      )
     }
   }
   await load.stop()

@@ -1,4 +1,5 @@
 /** The metrics of the checks of a node (node/checks). */
+import { reportedMillis } from "../../kv/store/LastReset.js"
 import type { Store } from "../../kv/store/Store.js"
 import { isAlarm } from "../../node/checks/ComparisonRules.js"
 import type { SlowFollower } from "../../node/checks/SlowFollowers.js"
@@ -35,6 +36,12 @@ export const rows: ReadonlyArray<Row<Source>> = [
     "log_time_ahead_seconds",
     "How far the log time, by which keys expire, is ahead of the node's clock; 0 within 3 s.",
     ({ status, store }) => logAheadMillis(status, store) / 1_000
+  ),
+  gauge(
+    "log_time_reset_seconds",
+    "log_time_reset_seconds",
+    "How far the log time was set back, for an hour after that reset; otherwise 0.",
+    ({ status, store }) => reportedMillis(store.lastReset, status.nowMillis) / 1_000
   ),
   text(
     "comparison",

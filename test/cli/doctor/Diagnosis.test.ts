@@ -223,6 +223,42 @@ describe("with a leader, the diagnosis", () => {
     assert.match(Diagnosis.of([member("n1"), follower]).summary, /but the disk of n2 is stalled/)
   })
 
+  it("notes a reset of the log's time once, even if only a follower remembers it", () => {
+    const [forgetful, older] = [member("n1", { log_time_reset_seconds: "0" }), member("n2")]
+    const { findings } = Diagnosis.of([
+      forgetful,
+      older,
+      member("n3", { log_time_reset_seconds: "86399.5" })
+    ])
+    assert.deepStrictEqual(findings.map(({ severity }) => severity), ["note"])
+    assert.match(findings[0]!.message, /set back by 86400 s .* Delete such keys/)
+    assert.isEmpty(findingsOf(forgetful, older))
+  })
+
+  it.each(["accept", "send"])("names a peer port at %s first, but as no problem", (mode) => {
+    // A node of 0.12.0 does not report its mode.
+    const members = [
+      member("n1", { peer_protection: "require" }),
+      member("n2", { peer_protection: mode }),
+      member("n3")
+    ]
+    assert.match(
+      Diagnosis.of(members).summary,
+      /^n1 is the leader, but .* peer port of n2 can read/
+    )
+    assert.deepStrictEqual(findingsOf(...members), ["note cluster-tls"])
+    assert.match(
+      Diagnosis.of([...members, member("n4", { overloaded: "1" })]).summary,
+      /overloaded/
+    )
+  })
+
+  it("notes a peer port without a secret, unless it is on a loopback address", () => {
+    const open = member("n1", { peer_protection: "none" })
+    assert.deepStrictEqual(findingsOf(open), ["note cluster-secret"])
+    assert.isEmpty(findingsOf(member("n1", { peer_protection: "loopback" })))
+  })
+
   it("has the limits of the alert rules", () => {
     const rules = readFileSync(new URL("../../../deploy/alerts.yml", import.meta.url), "utf8")
     const { DISK_FREE_SHARE, ELECTIONS, LAG_ENTRIES, MEMORY_SHARE, SLOW_MILLIS } = MetricChecks

@@ -91,7 +91,18 @@ tests:
       - { series: 'raftcache_out_of_memory{instance="refusing"}', values: 1x30 }
       - { series: 'raftcache_disk_wait_seconds{instance="healthy"}', values: 0.1x30 }
       - { series: 'raftcache_disk_wait_seconds{instance="sick"}', values: 9x30 }
+      - { series: 'raftcache_log_time_reset_seconds{instance="healthy"}', values: 0x30 }
+      - { series: 'raftcache_log_time_reset_seconds{instance="sick"}', values: 0x19 86400x10 }
     alert_rule_test:
+      - alertname: RaftcacheLogTimeReset
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { instance: sick, severity: warning }
+            exp_annotations:
+              summary: >-
+                The log time was set back by 86400 s. Keys that got a TTL while it was ahead
+                expire too late: delete them, or set their TTLs again
+              runbook: docs/recovery.md#clock-skew
       - alertname: RaftcacheMemberCannotCatchUp
         eval_time: 20m
         exp_alerts:
@@ -107,7 +118,7 @@ tests:
         exp_samples:
           - { labels: '{instance="many files"}', value: 1 }
           # These two lack raftcache_keys_evictable, like nodes of 0.8.0.
-          - { labels: '{instance="sick"}', value: 16 }
+          - { labels: '{instance="sick"}', value: 17 }
           - { labels: '{instance="full"}', value: 1 }
           - { labels: '{instance="one TTL"}', value: 1 }
           - { labels: '{instance="sessions beside values"}', value: 1 }
