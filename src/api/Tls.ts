@@ -42,7 +42,7 @@ export interface TlsSettings<S = string> {
 
 /** How a server checks the certificates of clients, if it has no `caFile`. */
 export interface TlsServerSettings<S = string> extends TlsSettings<S> {
-  /** The CA certificates with which the server verifies clients. It demands none by itself. */
+  /** The CA certificates with which the server verifies clients. It needs `requestCert`. */
   readonly ca?: Pem | ReadonlyArray<Pem> | undefined
   /** Demands a certificate from a CA in `ca`, unless `rejectUnauthorized` is false. */
   readonly requestCert?: boolean | undefined

@@ -5,9 +5,11 @@
 import { Result, Struct } from "effect"
 import { availableParallelism } from "node:os"
 import * as Flag from "../live/options/Flag.js"
+import * as NewFolder from "../live/options/NewFolder.js"
 import * as Kinds from "../live/options/OptionKinds.js"
 import * as OptionTable from "../live/options/OptionTable.js"
 import { toMillis, toNumber } from "../live/options/Quantities.js"
+import { placeholderIn } from "../live/options/TypedText.js"
 import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
 import * as RedisUrl from "../live/tls/RedisUrl.js"
 import * as TlsOptions from "../live/tls/TlsOptions.js"
@@ -61,6 +63,7 @@ export const ofProcess = {
   },
   requirepass: {
     ...secret,
+    ...Flag.verbatim("PASSWORD", placeholderIn),
     section: "clients",
     help: "the password itself, instead of --requirepass-file"
   },
@@ -167,7 +170,7 @@ export const dev = {
     otherwise: "off",
     help: "serve the status page of the first node here. Each further node uses the next port"
   },
-  data: { ...folder, default: "./data/dev", help: "the data of all nodes" },
+  data: { ...NewFolder.syntax, default: "./data/dev", help: "the data of all nodes" },
   memory: { ...Flag.toggle, help: "keep the data in memory only" },
   logLevel: { ...Flag.logLevel, default: "Error" }
 } satisfies Flags.Table
@@ -189,7 +192,11 @@ export const recover = {
     help: "data of a surviving node, which must be stopped. The folder is only read. If several " +
       "nodes survive, take the one whose last entry has the highest term, then the highest index"
   },
-  to: { ...folder, isRequired: true, help: "data of the new cluster: an empty or a new folder" },
+  to: {
+    ...NewFolder.syntax,
+    isRequired: true,
+    help: "data of the new cluster: an empty or a new folder"
+  },
   listen: {
     ...listen,
     otherwise: "as before",
@@ -208,7 +215,7 @@ export const recover = {
 } satisfies Flags.Table
 
 export const restore = {
-  data: { ...folder, help: "data of the new cluster: an empty or a new folder" },
+  data: { ...NewFolder.syntax, help: "data of the new cluster: an empty or a new folder" },
   id: { ...Flag.text("ID"), help: "the id of the new cluster's first node" },
   listen: { ...listen, help: "the peer address at which other nodes reach the first node" },
   check: { ...Flag.toggle, help: "only verify the backup. Exit code 1: it is not usable" }

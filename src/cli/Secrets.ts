@@ -9,6 +9,7 @@
 import { Effect, Result } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import * as InputFile from "../live/InputFile.js"
+import * as TypedText from "../live/options/TypedText.js"
 import type { Credentials } from "../live/RedisClient.js"
 import { codeOf } from "../live/SystemError.js"
 import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
@@ -43,41 +44,49 @@ const read = (flag: string, file: string): Effect.Effect<string, Flags.UsageErro
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 
-/** First lines that are probably not meant as they stand, and what to say about the file. */
-const DOUBTFUL: ReadonlyArray<readonly [pattern: RegExp, doubt: string]> = [
-  [/\$scrypt\$/, "has a hash, which belongs into the file of --users"],
-  [/^\s*(#\s|#*$)/, "begins with a comment"],
-  [/^\s*(requirepass|masterauth|user)\s/i, "looks like a configuration of Redis"],
-  [/^(export )?\w*pass(word)?\s*(=[^=]|:\s)/i, "looks like a setting, with a name and a value"],
+/** Texts whose first line was not written as a password, and what to say about the file. */
+const WRONG_FILES: ReadonlyArray<readonly [pattern: RegExp, mistake: string]> = [
+  [/^.*\$scrypt\$/, "has a hash, which belongs into the file of --users"],
+  [/^\s*#(\s|#*(\r?\n|$))/, "begins with a comment"],
+  [/^\s*(requirepass|masterauth|user)[ \t]/i, "looks like a configuration of Redis"],
+  [
+    /^(export )?\w*pass(word)?[ \t]*(=[^=\r\n]|:[ \t])/i,
+    "looks like a setting, with a name and a value"
+  ],
   [/^-----BEGIN |^\{\s*"/, "looks like a key, a certificate or JSON"],
-  [/^(["']).*\1$/, "has quotes around its first line"],
-  [/\s$/, "has a space at the end of its first line"],
-  [/^\s/, "has a space at the beginning of its first line"]
+  [/\n\s*\S/, "has several lines"]
 ]
 
-/**
- * Says why the text of a password file is probably a mistake; undefined if nothing suggests that.
- * Never quotes the text.
- */
-export const doubtAbout = (text: string): string | undefined => {
-  const [first = "", ...rest] = text.split(/\r?\n/)
-  const [, doubt] = DOUBTFUL.find(([pattern]) => pattern.test(first)) ?? []
-  return doubt ?? (rest.some((line) => line.trim() !== "") ? "has several lines" : undefined)
-}
+const ONLY_PASSWORD = "Use a file that contains only the password"
 
-/** Returns the first line of a file, without its line break. */
-const readPassword = (flag: string, file: string): Effect.Effect<string, Flags.UsageError> =>
+/**
+ * Returns the first line of a file, without its line break. A wrong file fails if its password
+ * `protects` a node, because others know such lines. A login only warns, because the other node
+ * may have that very password. No message quotes the text.
+ */
+export const passwordIn = (
+  text: string,
+  origin: string,
+  protects: boolean
+): Effect.Effect<string, Flags.UsageError> =>
   Effect.gen(function*() {
-    const text = yield* read(flag, file)
     const [password = ""] = text.split(/\r?\n/, 1)
     if (password === "") {
-      return yield* usage(`${flag}: the first line of ${file} is empty, but must be the password`)
+      return yield* usage(`${origin} has an empty first line, which must be the password`)
     }
-    const doubt = doubtAbout(text)
+    const [, mistake] = WRONG_FILES.find(([pattern]) => pattern.test(text)) ?? []
+    if (protects && mistake !== undefined) {
+      return yield* usage(
+        `${origin} ${mistake}, so its first line is not taken as the password. ${ONLY_PASSWORD}`
+      )
+    }
+    const placeholder = protects ? TypedText.placeholderIn(password) : undefined
+    if (placeholder !== undefined) return yield* usage(`${origin}: ${placeholder}`)
+    const doubt = mistake ?? TypedText.doubtAbout(password)
     if (doubt !== undefined) {
       yield* Effect.logWarning(
-        `${flag}: ${file} ${doubt}. Its whole first line is the password, exactly as it stands. ` +
-          "Use a file that contains only the password"
+        `${origin} ${doubt}. Its whole first line is the password, exactly as it stands. ` +
+          ONLY_PASSWORD
       )
     }
     return password
@@ -96,11 +105,12 @@ const checkVariable = <A>(
 const passwordOf = (
   name: string,
   file: string | undefined,
-  otherwise: string | undefined
+  otherwise: string | undefined,
+  protects = false
 ): Effect.Effect<string | undefined, Flags.UsageError> =>
-  file === undefined ? Effect.succeed(otherwise) : Effect.tap(
-    readPassword(`--${name}-file`, file),
-    (password) => checkVariable(name, otherwise, password)
+  file === undefined ? Effect.succeed(otherwise) : read(`--${name}-file`, file).pipe(
+    Effect.flatMap((text) => passwordIn(text, `--${name}-file: ${file}`, protects)),
+    Effect.tap((password) => checkVariable(name, otherwise, password))
   )
 
 /** The users who can log in to this node. If there are none, clients need no password. */
@@ -109,7 +119,7 @@ export const users = (
 ): Effect.Effect<Users.Users, Flags.UsageError> =>
   Effect.gen(function*() {
     const { requirepass, requirepassFile, users: usersFile } = options
-    const password = yield* passwordOf("requirepass", requirepassFile, requirepass)
+    const password = yield* passwordOf("requirepass", requirepassFile, requirepass, true)
     // The rules of users need all commands, which the other functions of this file do not.
     const UsersFile = yield* Effect.promise(() => import("../redis/acl/UsersFile.js"))
     const found = yield* Effect.mapError(
@@ -180,16 +190,6 @@ export const hash = (argv: ReadonlyArray<string>): Effect.Effect<void, Flags.Usa
       )
     }
     const text = yield* read("the standard input", "-")
-    const [password = ""] = text.split(/\r?\n/, 1)
-    if (password === "") {
-      return yield* usage(
-        "the first line of the input is empty, but must be the password. Usage: " +
-          "raftcache hash-password < FILE"
-      )
-    }
-    const doubt = doubtAbout(text)
-    if (doubt !== undefined) {
-      yield* Effect.logWarning(`the input ${doubt}. Its whole first line is the password`)
-    }
+    const password = yield* passwordIn(text, "the input of hash-password", true)
     process.stdout.write(`${PasswordHash.format(yield* PasswordHash.make(bytesOf(password)))}\n`)
   })

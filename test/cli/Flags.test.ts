@@ -110,9 +110,7 @@ describe("a variable as people save it", () => {
     ["requirepass", "marker\n", /line break/],
     ["requirepass", `"marker"`, /quotes/],
     ["requirepass", "marker # new", /comment/],
-    ["requirepass", "${marker}", /nothing has replaced/],
-    ["data", "marker\r", /line break/],
-    ["data", "~/marker", /only a shell/]
+    ["password", "${marker}", /nothing has replaced/]
   ])("keeps a value that has worked, and warns: %s=%j", (name, text, doubt) => {
     const { value, warnings } = peek(name, text)
     assert.strictEqual(value, text)
@@ -133,6 +131,23 @@ describe("a variable as people save it", () => {
   it.each(["requirepass", "requirepass-file", "users", "tls-cert", "tls-ca", "data"])(
     "is refused if it is empty: %s",
     (name) => assert.match(refused(name, ""), /is empty.*check that the variable is set/)
+  )
+
+  it.each(["", " ", `""`, "mb", "Gi", "s", "ms"])(
+    "is no number, size or time if it is %j",
+    (text) => {
+      const accepting = CommandFlags.all.flatMap((table) => Object.entries(Flags.byName(table)))
+        .filter(([, { parse }]) => typeof Result.getOrUndefined(parse(text)) === "number")
+      assert.deepStrictEqual(accepting.map(([name]) => name), [])
+    }
+  )
+
+  it.each(["${marker}", `"$(marker)"\r`, `""`, " # marker"])(
+    "is refused as the password of a node if it is the placeholder %j",
+    (text) => {
+      assert.match(refused("requirepass", text), /^RAFTCACHE_REQUIREPASS: .* others could guess it/)
+      assert.notInclude(refused("requirepass", text), "marker")
+    }
   )
 
   it.each(["peers", "join", "listen", "replaces"])(

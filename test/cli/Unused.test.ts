@@ -9,9 +9,14 @@ import * as Flags from "../../src/cli/Flags.js"
 import * as Program from "../../src/cli/Program.js"
 import * as SimOptions from "../../src/cli/sim/SimOptions.js"
 import * as Target from "../../src/cli/Target.js"
+import * as Certificates from "../live/Certificates.js"
 import { temporaryFolder } from "../live/TemporaryFolder.js"
 
-afterEach(() => void vi.unstubAllEnvs())
+afterEach(() => {
+  vi.unstubAllEnvs()
+  // A node listens to SIGHUP for the rest of its process.
+  process.removeAllListeners("SIGHUP")
+})
 
 /** In `line`, FILE stands for a file with a password, and MISSING for a path without a file. */
 const refusalOf = <A, E extends { readonly message: string }>(
@@ -82,6 +87,54 @@ describe("a node", () => {
       (text) => assert.include(text, "RAFTCACHE_REQUIREPASS differs from the file")
     )
   })
+
+  /** Without --peers, no node starts. */
+  const NODE = "--id n1 --data MISSING"
+
+  it.effect.each<readonly [string, string]>([
+    ["RAFTCACHE_PASSWORD", NODE],
+    ["RAFTCACHE_PASSWORD_FILE", NODE],
+    ["RAFTCACHE_PASSWORD", `${NODE} --join 127.0.0.1:1`],
+    ["RAFTCACHE_VERSION", `${NODE} --join 127.0.0.1:1 --password-file FILE`]
+  ])("refuses a login if it has no password of its own: %s, %s", ([variable, line]) => {
+    vi.stubEnv(variable, "marker")
+    return Effect.map(
+      refusalOf(Program.command, line),
+      (text) => assert.match(text, /without a password. Give it one with --requirepass-file/)
+    )
+  })
+
+  it.effect("accepts the login of the tools beside its own password", () => {
+    vi.stubEnv("RAFTCACHE_PASSWORD", "marker2")
+    return Effect.map(
+      refusalOf(Program.command, `${NODE} --requirepass-file FILE`),
+      (text) => assert.include(text, "--peers")
+    )
+  })
+
+  describe.runIf(Certificates.hasOpenssl)("with TLS", () => {
+    it.effect.each<readonly [string, string]>([
+      ["--tls-auth-clients yes", "--peers"],
+      ["--tls-auth-clients optional", "without a password"],
+      ["--tls optional", "without a password"]
+    ])(
+      "accepts that login only if all clients need a certificate: %s",
+      ([flags, expected]) =>
+        Effect.gen(function*() {
+          vi.stubEnv("RAFTCACHE_PASSWORD", "marker")
+          const { caFile, issue } = Certificates.authority(yield* temporaryFolder)
+          const { certFile, keyFile } = issue("node")
+          const tls = `--tls-ca ${caFile} --tls-cert ${certFile} --tls-key ${keyFile} ${flags}`
+          assert.include(yield* refusalOf(Program.command, `${NODE} ${tls}`), expected)
+        })
+    )
+  })
+
+  it.effect("refuses a password file that is another file", () =>
+    Effect.map(
+      refusalOf(Program.command, `${NODE} --requirepass-file ${import.meta.filename}`),
+      (text) => assert.match(text, /^--requirepass-file: .* has several lines/)
+    ))
 })
 
 describe("an import", () => {

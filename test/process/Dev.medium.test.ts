@@ -35,7 +35,9 @@ describe("raftcache dev", () => {
   it("runs three nodes that serve clients, keeps their data, and ends on SIGTERM", async () => {
     const workingFolder = temporaryFolder()
     for (const kept of [null, "value"]) {
-      const program = new Program(["dev"], { workingFolder })
+      // An operator's shell may export the login of the tools.
+      const environment = { RAFTCACHE_PASSWORD: "of another cluster" }
+      const program = new Program(["dev"], { environment, workingFolder })
       const ports = await ready(program)
       assert.strictEqual(ports.length, 3)
       assert.match(program.output, /^raftcache \S+ {2}3 nodes {2}ready in \d+ ms {2}leader n[123] /)

@@ -44,10 +44,16 @@ describe("a node", () => {
     await program.said(/ready for Redis clients/)
   })
 
-  it("with an empty users file warns that clients need no password", async () => {
+  it("with an empty users file and no password does not start", async () => {
     const { program } = await alone("127.0.0.1", "--users", "/dev/null")
-    await program.said(/ready for Redis clients/)
-    assert.match(program.output, /--users: \/dev\/null lists no users: clients need no password/)
+    assert.deepStrictEqual(await program.ended, { code: 2, signal: null })
+    assert.match(program.output, /--users: \/dev\/null lists no users, so clients would need no/)
+  })
+
+  it("gets no hash of a placeholder from hash-password", async () => {
+    const line = `echo '\${PASSWORD}' | "$0" "$1" hash-password`
+    const hash = new Program(["-c", line, process.execPath, MAIN], { command: "sh" })
+    assert.deepStrictEqual([(await hash.ended).code, hash.standardOutput], [2, ""])
   })
 
   it("reads a password and users from files with a byte-order mark and CRLF", async () => {

@@ -39,7 +39,7 @@ describe.runIf(Certificates.hasOpenssl)("SIGHUP", () => {
     writeFileSync(users, "")
     void node.program.signal("SIGHUP")
     await node.program.said(
-      /cannot reload the users file, so the previous users stay in force: the file lists no users/
+      /cannot reload the users file, so the previous users stay in force: \S+ lists no users/
     )
     assert.strictEqual(await (await node.connect()).send("AUTH", "bob", PASSWORD), "OK")
   })

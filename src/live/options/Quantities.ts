@@ -14,6 +14,8 @@ export const toNumber = (given: unknown): number =>
 export const toBytes = (given: unknown): number => {
   if (typeof given !== "string") return toNumber(given)
   const text = given.replace(/\s/g, "").toLowerCase().replace(/(?<=[kmg])ib?$/, "b")
+  // As in Redis, `parseBytes` reads "" and "mb" as 0. Here they come from an unset variable.
+  if (!/\d/.test(text)) return NaN
   const [, count, unit] = /^(\d*\.\d+)([kmg]b?)$/.exec(text) ?? []
   return count === undefined
     ? parseBytes(text) ?? NaN

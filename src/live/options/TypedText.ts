@@ -7,14 +7,19 @@ const QUOTED = /^(["'`])(.*)\1$|^[\u2018\u201c](.*)[\u2019\u201d]$/s
 
 const COMMENT = /\s#.*$/s
 
+/** Forms that may be a part of a random password count only as a whole value or a first folder. */
+const VARIABLE = /\$\{\w+\}|\$\(\w+\)|^(\$([A-Z_]+|\w+_\w+|\{.*\}|\(.*\))|\{\{.*\}\})(\/|$)/
+
+const UNREPLACED = "names a variable that nothing has replaced"
+
 /** What is probably not meant as it stands, and how to say so without quoting the value. */
 const DOUBTS: ReadonlyArray<readonly [pattern: RegExp, doubt: string]> = [
   [/[\r\n]$/, "ends with a line break"],
   [/^\s|\s$/, "begins or ends with a space"],
   [QUOTED, "has quotes around it"],
   [COMMENT, "ends with what looks like a comment"],
-  [/\$\{\w+\}|\$\(\w+\)|^\$[A-Z_]+(\/|$)/, "names a variable that nothing has replaced"],
-  [/^~\//, "begins with ~, which only a shell replaces"]
+  [VARIABLE, UNREPLACED],
+  [/^~(\/|$)/, "begins with ~, which only a shell replaces"]
 ]
 
 export const doubtAbout = (text: string): string | undefined =>
@@ -23,6 +28,21 @@ export const doubtAbout = (text: string): string | undefined =>
 /** The value without the spaces and quotes around it, and without a comment. */
 export const clean = (text: string): string =>
   text.replace(COMMENT, "").trim().replace(QUOTED, "$2$3")
+
+/** Texts that stand where a secret was meant to be. */
+const PLACEHOLDERS: ReadonlyArray<readonly [pattern: RegExp, mistake: string]> = [
+  [/^(#\s.*|#*)$/s, "has only spaces, quotes or a comment"],
+  [VARIABLE, UNREPLACED],
+  [/^(undefined|null)$/, "is what a program prints for a missing value"],
+  [/^-----BEGIN [A-Z ]+-----$/, "is the first line of a key or a certificate"]
+]
+
+/** Says why a node must not be protected by this password or secret. Never quotes it. */
+export const placeholderIn = (secret: string): string | undefined => {
+  const [, mistake] = PLACEHOLDERS.find(([pattern]) => pattern.test(clean(secret))) ?? []
+  return mistake && `the value ${mistake}, so others could guess it. Use a random value, such as ` +
+      `one from "openssl rand -hex 32"`
+}
 
 /** What precedes a login within a word, such as `"n1=redis://`. */
 const BEFORE_LOGIN = /^[^:]*:\/\/|^["'(]*/

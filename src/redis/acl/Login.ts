@@ -42,9 +42,6 @@ export const setUser = (
   if (loses) client.kill(requester)
 }
 
-const NO_USERS = "the file lists no users, so clients would need no password. If that is " +
-  "intended, restart the node"
-
 /**
  * Reads the users file again, and closes the connections of the users that are removed or off. The
  * server must have such a file.
@@ -55,9 +52,6 @@ export const reload = (
 ): Effect.Effect<void, string> =>
   Effect.gen(function*() {
     const users = yield* server.users.reload!
-    if (users.initial !== undefined && server.users.initial === undefined) {
-      return yield* Effect.fail(NO_USERS)
-    }
     server.users = users
     for (const warning of users.warnings ?? []) server.warn(warning)
     for (const { client } of server.connections) {

@@ -36,6 +36,9 @@ const DOUBTS: ReadonlyArray<readonly [line: RegExp, doubt: string]> = [
   ]
 ]
 
+/** Such a line restricts another user, and leaves "default" with all permissions. */
+const MISSPELLED_DEFAULT = /^(?!default$)\W*default\W*$/
+
 /** Lines that do not load, and their probable causes. */
 const CAUSES: ReadonlyArray<readonly [line: RegExp, cause: string]> = [
   [/^user\s/i, `It looks like a user of Redis. Remove "user", and replace its passwords by a hash`],
@@ -66,6 +69,9 @@ export const parse = (text: string, warn: (doubt: string) => void = () => {}): L
     const [, hint] = (typeof user === "string" ? CAUSES : DOUBTS)
       .find(([pattern]) => pattern.test(line)) ?? []
     if (typeof user === "string") return `line ${at + 1}${user}${hint ? `. ${hint}` : ""}`
+    if (hint !== undefined && MISSPELLED_DEFAULT.test(user[0])) {
+      return `line ${at + 1} ${hint}. Write the name as default, or its rules do not apply`
+    }
     if (hint !== undefined) warn(`line ${at + 1} ${hint}`)
     listed.set(...user)
   }
@@ -93,10 +99,13 @@ const readFile = (
     const warnings: Array<string> = []
     const listed = parse(text, (doubt) => warnings.push(`${file}: ${doubt}`))
     if (typeof listed === "string") return yield* Effect.fail(`${file}: ${listed}`)
-    if (listed.size === 0) {
-      const result = ofDefault ? `only "default" has a password` : "clients need no password"
-      warnings.push(`${file} lists no users: ${result}`)
+    if (listed.size === 0 && ofDefault === undefined) {
+      return yield* Effect.fail(
+        `${file} lists no users, so clients would need no password. Add a user, or start the ` +
+          "node without the file"
+      )
     }
+    if (listed.size === 0) warnings.push(`${file} lists no users: only "default" has a password`)
     return { ...yield* usersOf(listed, ofDefault), warnings }
   })
 

@@ -11,21 +11,18 @@ export const modeOf = (tls: ServerTls): NonNullable<ServerTls["authClients"]> =>
   tls.authClients ??
     (tls.caFile !== undefined || tls.requestCert && tls.rejectUnauthorized !== false ? "yes" : "no")
 
-const TO_DEMAND = "To demand one, give only caFile, or ca with requestCert: true"
-
-/** As in Node.js, `ca` alone is allowed, and demands nothing. */
-export const warningsOf = (tls: ServerTls): ReadonlyArray<string> =>
-  tls.ca !== undefined && modeOf(tls) === "no"
-    ? [`clients need no certificate, although tls.ca is set. ${TO_DEMAND}`]
-    : []
+/** Whether no client is served without a certificate. */
+export const demandsCertificate = (tls: ServerTls | undefined): boolean =>
+  tls !== undefined && modeOf(tls) === "yes" && tls.mode !== "optional"
 
 /** Names an option that the others would keep from being carried out. */
 const conflictIn = (tls: ServerTls): string | undefined => {
   const { authClients, ca, caFile, crl, rejectUnauthorized, requestCert } = tls
   const mode = modeOf(tls)
   if (ca !== undefined && caFile !== undefined) return "tls has ca and caFile. Give only one"
-  if (crl !== undefined && mode === "no") {
-    return `tls.crl would keep nobody out, because clients need no certificate. ${TO_DEMAND}`
+  if ((crl ?? ca) !== undefined && mode === "no") {
+    return `tls.${crl === undefined ? "ca" : "crl"} would keep nobody out, because clients need ` +
+      "no certificate. To demand one, give only caFile, or ca with requestCert: true"
   }
   const isOverruled = requestCert === (mode === "no") || rejectUnauthorized === (mode !== "yes")
   return isOverruled && (authClients ?? caFile) !== undefined

@@ -3,7 +3,6 @@
  * one address. Certificates are replaced while the server runs; open connections are not affected.
  */
 import { Effect, Latch, Option, Struct } from "effect"
-import { logWarnings } from "../../live/NodeOptions.js"
 import * as SystemTime from "../../live/SystemTime.js"
 import * as TlsFiles from "../../live/tls/TlsFiles.js"
 import type { ServerTls } from "../../live/tls/TlsOptions.js"
@@ -153,6 +152,5 @@ export const make = (options: ServerTls): Effect.Effect<ClientTls, string> =>
       )
     }
     yield* warnIfEarly(options, contents)
-    yield* logWarnings(ClientChecks.warningsOf(options))
     return new ClientTls(options, contents)
   })

@@ -422,7 +422,7 @@ describe("ACL LOAD", () => {
         `ERR ${usersFile}: line 3: the rule +gett names no command or subcommand. ` +
           "COMMAND LIST lists the commands. The previous users stay in force"
       )
-      expect(yield* load("")).toMatch(/^ERR the file lists no users/)
+      expect(yield* load("")).toMatch(/^ERR \S+ lists no users, .* stay in force$/)
       rmSync(usersFile)
       expect(yield* admin.ask("ACL LOAD")).toMatch(/^ERR cannot read .*: ENOENT/)
       expect(yield* admin.ask("ACL LIST")).toEqual(before)

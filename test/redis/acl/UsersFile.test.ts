@@ -1,7 +1,11 @@
 import { describe, expect, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import { PATTERNS_LIMIT } from "../../../src/redis/acl/Rules.js"
 import * as UsersFile from "../../../src/redis/acl/UsersFile.js"
+import { temporaryFolder } from "../../live/TemporaryFolder.js"
 import { HASH } from "./Guarded.js"
 
 const parse = (rules: string) => UsersFile.parse(`# The users.\r\n\r\nann\t${HASH} ${rules}\r\n`)
@@ -86,4 +90,28 @@ describe("a users file as people type it", () => {
     expect(said(text)).toMatch(cause)
     expect(said(text)).not.toContain("marker")
   })
+
+  it.each([`"default"`, "default:"])("is refused if its rules would miss the user %s", (name) => {
+    expect(UsersFile.parse(`${name} ${HASH} +get ~a`)).toMatch(
+      /^line 1 .* Write the name as default/
+    )
+    expect(UsersFile.parse(`default ${HASH} +get ~a, ~b`)).toBeInstanceOf(Map)
+  })
+})
+
+describe("a users file without users", () => {
+  it.live.each(["", "# ann is gone\n"])(
+    "needs the password of default: %j",
+    (text) =>
+      Effect.gen(function*() {
+        const usersFile = join(yield* temporaryFolder, "users")
+        writeFileSync(usersFile, text)
+        expect(yield* Effect.flip(UsersFile.read({ usersFile }))).toMatch(/would need no password/)
+        expect(yield* UsersFile.read({ usersFile, password: "secret" }))
+          .toMatchObject({
+            initial: undefined,
+            warnings: [expect.stringMatching(/lists no users/)]
+          })
+      })
+  )
 })

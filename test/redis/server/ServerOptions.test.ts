@@ -19,6 +19,7 @@ describe("the options of the Redis server", () => {
     [{ protected: false }, `has no option protected. Did you mean "protectedMode"?`],
     [{ requirepass: "pw" }, "RedisServer.layer has no option requirepass"],
     [{ protectedMode: "no" }, `protectedMode: "no" is not true or false`],
+    [{ password: "${PASSWORD}" }, "others could guess it"],
     [{ reads: "stael" }, `Did you mean "stale"?`],
     [{ groupName: "my cache" }, "is not a name without spaces"],
     [{ notifyKeyspaceEvents: "all" }, "is not letters of"],

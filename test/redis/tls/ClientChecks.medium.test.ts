@@ -55,8 +55,7 @@ const ENTRANCES: Record<string, Start> = {
   }
 }
 
-const [ALL, SIGNED] = ["trusted revoked none foreign", "trusted revoked"]
-const SILENT = /^$/
+const SIGNED = "trusted revoked"
 
 describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entrance) => {
   let files: Files
@@ -80,41 +79,31 @@ describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entr
     return { log: lines.join("\n"), served }
   }
 
-  it.each<[string, (files: Files) => object, string, RegExp]>([
+  it.each<[string, (files: Files) => object, string]>([
     [
       "the usual three",
       ({ ca }) => ({ ca, requestCert: true, rejectUnauthorized: true }),
-      SIGNED,
-      SILENT
+      SIGNED
     ],
     [
       "requestCert and a list",
       ({ ca }) => ({ ca: [`${ca}`, ""], requestCert: true }),
-      SIGNED,
-      SILENT
+      SIGNED
     ],
-    ["ca and authClients", ({ ca }) => ({ ca, authClients: "optional" }), `${SIGNED} none`, SILENT],
-    ["ca alone", ({ ca }) => ({ ca }), ALL, /^warn .*clients need no certificate/],
-    [
-      "no rejection",
-      ({ ca }) => ({ ca, requestCert: true, rejectUnauthorized: false }),
-      ALL,
-      /^warn/
-    ],
-    ["caFile and requestCert", ({ caFile }) => ({ caFile, requestCert: true }), SIGNED, SILENT],
+    ["ca and authClients", ({ ca }) => ({ ca, authClients: "optional" }), `${SIGNED} none`],
+    ["caFile and requestCert", ({ caFile }) => ({ caFile, requestCert: true }), SIGNED],
     [
       "the bytes of a crl",
       ({ caFile, crl }) => ({ caFile, crl: readFileSync(crl) }),
-      "trusted",
-      SILENT
+      "trusted"
     ],
-    ["the path of a crl", ({ ca, crl }) => ({ ca, requestCert: true, crl }), "trusted", SILENT],
-    ["two lists in one file", ({ both, caFile }) => ({ caFile, crl: both }), "trusted", SILENT]
+    ["the path of a crl", ({ ca, crl }) => ({ ca, requestCert: true, crl }), "trusted"],
+    ["two lists in one file", ({ both, caFile }) => ({ caFile, crl: both }), "trusted"]
   ])(
     "starts with %s, and serves only the intended clients",
-    async (_, settings, clients, logged) => {
+    async (_, settings, clients) => {
       const { log, served } = await start(settings(files))
-      expect([await served(), log]).toEqual([clients, expect.stringMatching(logged)])
+      expect([await served(), log]).toEqual([clients, ""])
     }
   )
 
@@ -133,6 +122,12 @@ describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entr
       /revocation list/
     ],
     ["a number as crl", ({ caFile }) => ({ caFile, crl: 7 }), /revocation list/],
+    ["ca alone", ({ ca }) => ({ ca }), /tls.ca would keep nobody out/],
+    [
+      "ca and no rejection",
+      ({ ca }) => ({ ca, requestCert: true, rejectUnauthorized: false }),
+      /tls.ca would keep nobody out/
+    ],
     ["a crl that checks nobody", ({ crl }) => ({ crl }), /would keep nobody out/]
   ])(
     "does not start with %s",
