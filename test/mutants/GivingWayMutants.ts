@@ -32,5 +32,12 @@ export const mutants: ReadonlyArray<Mutant> = [
     "Reloadable.ts",
     "|rows|none|shelf)",
     "|\\w+)"
+  ),
+  own(
+    "GW04",
+    "The leader logs writes without waiting for eviction",
+    "Shedding.ts",
+    "Eviction.headroomOf(this.#store)",
+    "Infinity"
   )
 ]

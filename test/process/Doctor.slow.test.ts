@@ -65,7 +65,10 @@ describe("raftcache doctor", () => {
   it("waits until the cluster is healthy, and prints only the last result", async () => {
     const cluster = await Cluster.make({ parents: roomy() })
     const [n1, n2] = cluster.nodes as [Node, Node]
-    const at = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`).join()
+    const [unused] = await freePorts(1)
+    const addresses = cluster.nodes.map(({ redisPort }) => `127.0.0.1:${redisPort}`)
+    const dead = `127.0.0.1:${unused}`
+    const at = [dead, ...addresses].join()
     const waiting = new Program(["doctor", "--at", at, "--wait", "10m", "--json"])
     await Promise.all([n1.start(), n2.start()])
     const late = await doctor(n1.redisPort, ["--wait", "1s"])
@@ -75,10 +78,22 @@ describe("raftcache doctor", () => {
     await cluster.complete()
     assert.strictEqual((await waiting.ended).code, 0)
     assert.isTrue(JSON.parse(waiting.standardOutput).healthy)
-    // The last examination may have begun before the nodes served. Earlier ones would repeat it.
     const warnings = waiting.output.replace(waiting.standardOutput, "").split("\n").slice(0, -1)
-      .map((line) => /message="(--at: .*)/.exec(line)![1])
-    assert.deepStrictEqual(warnings, [...new Set(warnings)])
+      .map((line) => /message="(.*)"/.exec(line)![1]!)
+    const skipped = (address: string, why: string) =>
+      `--at: ${address} cannot serve the command: ${why}`
+    const ofClosedPort = (address: string) => {
+      const why = `no answer from ${address} (connect ECONNREFUSED ${address}). ` +
+        "Check that a node serves Redis clients there"
+      return [skipped(address, why), `--at: the cluster of ${address} is unknown: ${why}`]
+    }
+    // The last examination may have begun before a node listened, or before it had a leader.
+    const early = addresses.flatMap((address) => [
+      ...ofClosedPort(address),
+      skipped(address, "no answer to a read within 3 s")
+    ])
+    // Each examination warns of the dead address, so an earlier one would repeat these warnings.
+    assert.sameMembers(warnings.filter((each) => !early.includes(each)), ofClosedPort(dead))
   })
 
   it("does not wait for a password that is wrong, or for a time without a unit", async () => {

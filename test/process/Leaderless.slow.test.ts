@@ -14,7 +14,8 @@ const REFUSED = { message: expect.stringMatching(/^CLUSTERDOWN/) }
 const closing = (client: RespClient) => eventually(async () => !client.isOpen || undefined)
 
 it("keeps its clients while its peers refuse connections, but not once they are silent", async () => {
-  const cluster = await Cluster.start({ flags })
+  // A peer counts as silent after 2 to 3 s, so only a longer timeout decides the delay by itself.
+  const cluster = await Cluster.start({ flags: ["--leaderless-timeout", "3500ms"] })
   const [node, ...peers] = cluster.nodes
   const client = await node!.connect()
   await Promise.all(peers.map((peer) => peer.end("SIGKILL")))
@@ -29,7 +30,7 @@ it("keeps its clients while its peers refuse connections, but not once they are 
   for (const { program } of peers) program.pause()
   await closing(client)
   const [line] = await node!.program.said(/closing the Redis connections .*/)
-  expect(line).toMatch(/\(1 now\).* no leader for [\d.]+ s/)
+  expect(line).toMatch(/\(1 now\).* no leader for 3\.5 s\./)
 })
 
 it.each(["source", "destination"])("an import survives a lost quorum of its %s", async (side) => {

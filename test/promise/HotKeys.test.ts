@@ -147,6 +147,19 @@ describe("in a simulated cluster", () => {
       expect(await counters.get("a")).toBe(0)
     }))
 
+  it("a call of modify that changes nothing fails with the earlier change that it has seen", () =>
+    run(async (cache) => {
+      const counters = countersOf(failing(cache, "UnknownOutcome", { applied: false }))
+      const report = (count: number): number => {
+        throw `saw ${count}`
+      }
+      // The first call has a read of its own, and the others share one.
+      const calls = [report, report, next, report].map((change) => counters.modify("a", change))
+      expect(await Promise.all(calls.map(outcomeOf)))
+        .toEqual(["saw 0", "saw 0", "UnknownOutcome", "UnknownOutcome"])
+      expect(await countersOf(cache).get("a")).toBe(0)
+    }))
+
   it("a call of modify reads in its own mode, after it has begun", () =>
     run(async (cache) => {
       const ask = vi.spyOn(Connection.prototype, "ask")

@@ -37,6 +37,14 @@ export class Shedding {
       (!store.isFull || Eviction.evictableKeys(store) > 0)
   }
 
+  readonly headroomBytes = (): number => Eviction.headroomOf(this.#store)
+
+  /** Unlike `Urgency`, this includes the renewals of clients, which cannot pass other writes. */
+  readonly isUrgent = (command: Uint8Array): boolean => {
+    const write = ClientCommand.isOnce(command) ? ClientCommand.decode(command) : undefined
+    return LeaseCommand.isUrgent(write?._tag === "Once" ? write.command : command)
+  }
+
   readonly shed = (command: Uint8Array, index: number): Uint8Array => {
     const write = ClientCommand.isOnce(command) ? ClientCommand.decode(command) : undefined
     if (write?._tag === "Once") {

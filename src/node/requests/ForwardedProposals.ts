@@ -9,11 +9,13 @@ import type { NodeId } from "../../raft/Event.js"
 export interface ForwardedProposal {
   readonly from: NodeId
   readonly proposal: Uint8Array
+  /** When it arrived, in ticks. */
+  readonly at: number
 }
 
 export class ForwardedProposals {
   readonly bytesByNode = new Map<NodeId, number>()
-  readonly #waiting: Array<ForwardedProposal> = []
+  #waiting: Array<ForwardedProposal> = []
   #bytes = 0
   readonly #limitBytes: number
 
@@ -31,11 +33,11 @@ export class ForwardedProposals {
   }
 
   /** Adds proposals to those that wait. Returns false if they are refused. */
-  add(from: NodeId, proposals: ReadonlyArray<Uint8Array>): boolean {
+  add(from: NodeId, proposals: ReadonlyArray<Uint8Array>, at = 0): boolean {
     const bytes = proposals.reduce((sum, proposal) => sum + proposal.length, 0)
     if (!this.isEmpty && this.#bytes + bytes > this.#limitBytes) return false
     this.#count(from, bytes)
-    for (const proposal of proposals) this.#waiting.push({ from, proposal })
+    for (const proposal of proposals) this.#waiting.push({ from, proposal, at })
     return true
   }
 
@@ -49,6 +51,29 @@ export class ForwardedProposals {
     }
     if (this.#bytes === 0) this.bytesByNode.clear()
     return this.#waiting.splice(0, count)
+  }
+
+  /**
+   * Removes the urgent proposals that arrived by `untilAt`. A session cannot skip a number, so the
+   * earlier proposals of their nodes are removed with them.
+   */
+  takeUrgent(
+    untilAt: number,
+    isUrgent: (proposal: Uint8Array) => boolean
+  ): ReadonlyArray<ForwardedProposal> {
+    const lastByNode = new Map<NodeId, number>()
+    for (const [place, { at, from, proposal }] of this.#waiting.entries()) {
+      if (at > untilAt) break
+      if (isUrgent(proposal)) lastByNode.set(from, place)
+    }
+    if (lastByNode.size === 0) return []
+    const { kept = [], taken = [] } = Object.groupBy(
+      this.#waiting,
+      ({ from }, place) => place <= (lastByNode.get(from) ?? -1) ? "taken" : "kept"
+    )
+    this.#waiting = kept
+    for (const { from, proposal } of taken) this.#count(from, -proposal.length)
+    return taken
   }
 
   #count(from: NodeId, bytes: number): void {

@@ -268,7 +268,8 @@ export class Clients {
 
   /**
    * Reports a violation if the node does not answer in time. A running node must always answer, if
-   * only to say that the outcome is unknown. But the time begins anew after a long script.
+   * only to say that the outcome is unknown. But the time begins anew after the entry of a long
+   * script.
    */
   #expectAnswer(call: ClientCall, host: Host): void {
     const { attempts, node } = call

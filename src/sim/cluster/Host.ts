@@ -185,12 +185,16 @@ export class Host {
     if (this.#nodeProcess !== undefined || this.#status === "Lost") return
     const { scenario, tasks } = this.#world
     const memory = scenario.memory[this.number]
+    const machine = this.#application.machine(memory)
+    if (machine.store !== undefined && memory?.keysBytes !== undefined) {
+      machine.store.shares = { ...machine.store.shares, keysBytes: memory.keysBytes }
+    }
     const start = startOf(scenario, this.number, this.#starts)
     const nodeProcess: NodeProcess = {
       start: this.#isUpgraded ? { ...start, featureLevel: FeatureLevel.NEWEST } : start,
       scheduler: new SimScheduler(this.id, tasks),
       scope: Scope.makeUnsafe(),
-      replica: { machine: this.#application.machine(memory), appliedIndex: 0, isChanging: false },
+      replica: { machine, appliedIndex: 0, isChanging: false },
       node: undefined,
       isStopping: false,
       mustRestart: false

@@ -32,6 +32,7 @@ import { NoticeOracle } from "../oracles/process/NoticeOracle.js"
 import { PendingWritesOracle } from "../oracles/process/PendingWritesOracle.js"
 import { QueueOracle } from "../oracles/process/QueueOracle.js"
 import { RetryOracle } from "../oracles/process/RetryOracle.js"
+import * as RoomOracle from "../oracles/process/RoomOracle.js"
 import * as RoundOracle from "../oracles/process/RoundOracle.js"
 import * as StepOracle from "../oracles/process/StepOracle.js"
 import * as TailOracle from "../oracles/process/TailOracle.js"
@@ -106,6 +107,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     TailOracle.make(world),
     CounterOracle.make(world),
     RoundOracle.make(world),
+    RoomOracle.make(world, replica.machine),
     retries,
     new AbdicationOracle(world),
     new AheadOracle(world),

@@ -16,7 +16,7 @@ export interface Replica {
   appliedIndex: number
   /** Whether the next command has been applied only in part, or a snapshot is being restored. */
   isChanging: boolean
-  /** How often the node has found a command on trial for which its requests may still wait. */
+  /** How often the node has been at work on a command with a trial, for which its requests may still wait. */
   trialsSeen?: number
   /** Whether comparisons see one more key in it. No oracle does. */
   isOdd?: boolean
@@ -66,11 +66,22 @@ const withPlantedKey = (replica: Replica, comparable: Comparable): Comparable =>
   }
 })
 
+/**
+ * A transaction goes on after the trial of its script, at the same slow pace, and requests wait for
+ * the whole entry (node/requests/Deadlines.ts). Only the steps that the node really takes count.
+ */
 function* watched(
+  replica: Replica,
   left: StepsTo<Uint8Array>,
   applied: (answer: Uint8Array) => Uint8Array
 ): StepsTo<Uint8Array> {
-  return applied(yield* left)
+  let hadTrial = false
+  for (let step = left.next();; step = left.next()) {
+    if (replica.machine.trials?.current() !== undefined) hadTrial = true
+    else if (hadTrial) replica.trialsSeen = (replica.trialsSeen ?? 0) + 1
+    if (step.done === true) return applied(step.value)
+    yield step.value
+  }
 }
 
 /**
@@ -102,7 +113,7 @@ export const make = (
       if (left === undefined) return applied(answer)
       marks.hit("entry applied in steps")
       replica.isChanging = true
-      return watched(left, applied)
+      return watched(replica, left, applied)
     },
     snapshot: (index, featureLevel) => {
       oracles.snapshots.taken(node, index, machine.digest())

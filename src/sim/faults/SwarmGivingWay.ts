@@ -10,6 +10,9 @@ import type { Operation, Scenario } from "./Scenario.js"
 /** Share of the runs that use `cached`. */
 const PRESENT_PER_MILLE = 500
 
+/** Share of those in which the machine sets the limit, so that writes must wait for eviction. */
+const MACHINE_PER_MILLE = 600
+
 /** The other keys always fit the lowest limit. All values and tags need about 900 bytes more. */
 const LIMIT_BYTES = { least: 1_100, most: 1_700 }
 
@@ -23,9 +26,10 @@ const SESSIONS: ReadonlyArray<ReadonlyArray<string>> = [
 
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   if (!scenario.loadUsers || !dice.chance(PRESENT_PER_MILLE)) return scenario
+  const isOfMachine = dice.chance(MACHINE_PER_MILLE)
   const limit = () => ({
     ...MemoryPolicy.defaults,
-    limitBytes: dice.between(LIMIT_BYTES.least, LIMIT_BYTES.most)
+    [isOfMachine ? "keysBytes" : "limitBytes"]: dice.between(LIMIT_BYTES.least, LIMIT_BYTES.most)
   })
   const login = (operation: Operation): Operation =>
     operation.request.kind === "write"

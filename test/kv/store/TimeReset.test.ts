@@ -40,7 +40,13 @@ const leader = (voters: number, aheadMillis: number) => {
     for (const end = world.elapsed + millis; world.elapsed < end; world.elapsed += 100) turn(false)
     return Math.round((store.timeMillis - START) / HOUR)
   }
-  return { idle, elect: () => world.term++ }
+  /** A new leader does its first chore after `busyMillis`, as if it had to read its log first. */
+  const elect = (busyMillis: number) => {
+    const now = world.elapsed / TICK_MILLIS
+    chores.turn({ applied: store.index, now, role: "Leader", term: ++world.term })
+    world.elapsed += busyMillis
+  }
+  return { idle, elect }
 }
 
 describe("the time of the log", () => {
@@ -68,10 +74,10 @@ describe("the time of the log", () => {
     expect(leader(1, 0).idle(3 * PATIENCE_MILLIS, -START)).toBe(0)
   })
 
-  it("is watched for the whole time by each new leader", () => {
+  it.each([0, 5_000])("is watched for the whole time by a new leader, from %i ms on", (millis) => {
     const { elect, idle } = leader(1, HOUR)
     idle(PATIENCE_MILLIS - 1_000, 0)
-    elect()
+    elect(millis)
     expect(idle(PATIENCE_MILLIS - 1_000, 0)).toBe(1)
     expect(idle(2_000, 0)).toBe(0)
   })

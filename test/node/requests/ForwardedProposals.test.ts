@@ -3,8 +3,8 @@ import { ForwardedProposals } from "../../../src/node/requests/ForwardedProposal
 
 it("a forwarded proposal is taken once", () => {
   const [forwarded, proposal] = [new ForwardedProposals(), Uint8Array.of(1)]
-  forwarded.add("n2", [proposal])
-  expect([forwarded.take(), forwarded.take()]).toEqual([[{ from: "n2", proposal }], []])
+  forwarded.add("n2", [proposal], 7)
+  expect([forwarded.take(), forwarded.take()]).toEqual([[{ from: "n2", proposal, at: 7 }], []])
 })
 
 it("forwarded proposals are refused beyond the limit, until the queue is emptied", () => {

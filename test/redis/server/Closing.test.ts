@@ -36,6 +36,20 @@ const receives = (client: RawClient, end: string) =>
   Effect.promise(() => client.until((text) => text.endsWith(end)))
 
 describe("a server that closes", () => {
+  // The clock of the test stands still, so any wait for a time would last for ever.
+  it.effect("closes at once when its clients have disconnected", () =>
+    Effect.gen(function*() {
+      const scope = yield* Scope.make()
+      const server = yield* Scope.provide(serveOnTestClock(new FakeNode()), scope)
+      const client = yield* RawClient.scoped({ host: HOST, port: server.port() })
+      client.send(request("PING"))
+      yield* receives(client, "+PONG\r\n")
+      client.socket.end()
+      yield* Effect.promise(() => client.ended())
+      const closing = yield* Effect.forkDetach(Scope.close(scope, Exit.void))
+      expect(yield* Fiber.await(closing)).toEqual(Exit.void)
+    }))
+
   it.effect("finishes a pipeline that it has begun, and starts no further one", () =>
     Effect.gen(function*() {
       const { called, client, node, release, stop } = yield* start

@@ -509,16 +509,6 @@ describe("the Redis server", () => {
       yield* Fiber.join(closing)
     }))
 
-  it.effect("closes at once when its clients have disconnected", () =>
-    Effect.gen(function*() {
-      const scope = yield* Scope.make()
-      const { connect } = yield* Scope.provide(serve(), scope)
-      const client = yield* connect
-      const closing = yield* Effect.forkChild(Scope.close(scope, Exit.void))
-      client.socket.end()
-      yield* Fiber.join(closing)
-    }))
-
   it.effect("waits a limited time for open requests, and then reports their true state", () =>
     Effect.gen(function*() {
       const scope = yield* Scope.make()

@@ -1,0 +1,49 @@
+/**
+ * Checks that a leader logs no command of a client that its full store would refuse, while the
+ * values of `cached` can still make room (docs/adr/0012-memory.md). The exceptions are batches with
+ * the renewal of a lease, commands during a trial, and commands that have been held for too long.
+ */
+import * as Command from "../../../contract/Command.js"
+import * as Log from "../../../raft/Log.js"
+import * as Proposal from "../../../wire/Proposal.js"
+import type { Machine } from "../../Application.js"
+import type { World } from "../../engine/World.js"
+import type { StepOracle } from "./StepOracle.js"
+
+/** The documented limit of a hold, which is one second. */
+const HOLD_TICKS = 100
+
+const isRenewal = (bytes: Uint8Array): boolean => {
+  const command = Command.decode(bytes)
+  return command?._tag === "Once" ? isRenewal(command.command) : command?._tag === "RenewLeases"
+}
+
+export const make = (world: World, { store, trials }: Machine): StepOracle => {
+  /** When this node last logged commands with room to spare. No hold has begun before that. */
+  let roomAt = -Infinity
+  return {
+    check: ({ before: { applied, config, log, now, role }, event }) => {
+      if (store?.memory.policy !== "noeviction" || role !== "Leader") return
+      // Verdicts have no `together`, and it counts the chores and the first command.
+      if (event._tag !== "Propose" || event.together === undefined) return
+      const commands = event.items.slice(event.together - 1)
+        .map(({ bytes }) => Proposal.decode(bytes)?.command ?? new Uint8Array())
+      if (commands.length === 0 || trials?.current() !== undefined) return
+      const { limitBytes, memory, ownKeys: { ttls }, shares, usedBytes } = store
+      // A small heap can begin a hold, too.
+      if (memory.heapLimitBytes !== undefined) return
+      const hasRoom = usedBytes < Math.min(limitBytes || Infinity, shares.keysBytes)
+      if (hasRoom && applied === Log.lastId(log).index) roomAt = now
+      const allowedBytes = Math.min(memory.limitBytes || Infinity, shares.keysBytes)
+      const canMakeRoom = ttls.reloadableCount > 0 &&
+        usedBytes - ttls.reloadableBytes <= allowedBytes
+      if (!store.isFull || !canMakeRoom || now >= roomAt + HOLD_TICKS) return
+      if (commands.some(isRenewal)) return
+      world.violate(
+        "waits-for-eviction",
+        `${config.id} logs commands while its store is full, and has ${ttls.reloadableBytes} ` +
+          "bytes that it can evict"
+      )
+    }
+  }
+}

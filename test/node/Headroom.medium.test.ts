@@ -1,0 +1,133 @@
+/** A leader holds writes back until eviction has made room for them (docs/adr/0012-memory.md). */
+import { describe, expect, it } from "@effect/vitest"
+import { Clock, Effect, Fiber } from "effect"
+import * as Command from "../../src/contract/Command.js"
+import type { Store } from "../../src/kv/store/Store.js"
+import * as TestCluster from "./TestCluster.js"
+import { elapse, set, told, until } from "./TestCluster.js"
+
+const LIMIT_BYTES = 100_000
+
+const VALUE = `[1,"json",0,null,"p:",7]\n`.padEnd(200)
+
+const times = <A>(length: number, make: (at: number) => A): Array<A> =>
+  Array.from({ length }, (_, at) => make(at))
+
+const report = (id: number | string, share: number) =>
+  set(`report:${id}`, "y".repeat(share * LIMIT_BYTES))
+
+const ofMachine = (store: Store) => {
+  store.shares = { ...store.shares, keysBytes: LIMIT_BYTES }
+}
+
+const withMemory = (memory: Partial<Store["memory"]>) => (store: Store) => {
+  store.memory = { ...store.memory, ...memory }
+}
+
+/** A cluster that is full of values of `cached`. One entry evicts about 1% of them. */
+const start = (...limits: Array<(store: Store) => void>) =>
+  Effect.gen(function*() {
+    const cluster = yield* TestCluster.make(["n1", "n2", "n3"], 1)
+    const leader = yield* elapse(cluster.leader)
+    const follower = cluster.ids.find((id) => id !== leader)!
+    const send = (id: string, commands: ReadonlyArray<Uint8Array>) =>
+      Effect.forEach(commands, (each) => Effect.map(cluster.write(id, each), told), {
+        concurrency: "unbounded"
+      })
+    const value = (at: number) =>
+      Command.encodeCall(Command.words("set", `p:${at}`, VALUE, "px", "3600000"))
+    yield* elapse(send(leader, times(340, value)))
+    for (const store of cluster.ids.map(cluster.store)) {
+      Object.assign(store, { limits: { ...store.limits, evictions: 3 } })
+      for (const limit of limits) limit(store)
+    }
+    const store = cluster.store(leader)
+    yield* until(() => store.limitBytes > 0 && store.usedBytes <= LIMIT_BYTES)
+    expect(store.usedBytes).toBeGreaterThan(0.9 * LIMIT_BYTES)
+    /** Returns the outcome of a write, and how long it took. */
+    const timed = (id: string, command: Uint8Array) =>
+      Effect.gen(function*() {
+        const began = yield* Clock.currentTimeMillis
+        const [outcome] = yield* send(id, [command])
+        return { outcome, millis: (yield* Clock.currentTimeMillis) - began }
+      })
+    /** Leaves so much to evict, so slowly, that it takes some seconds. */
+    const overfill = Effect.suspend(() => {
+      cluster.hub.setFaults({ delayMinMillis: 30, delayMaxMillis: 30 })
+      return send(leader, [report("large", 0.8)])
+    })
+    return { follower, leader, overfill, send, store, timed }
+  })
+
+describe.each([
+  ["the share of the machine", [ofMachine]],
+  ["--max-memory", [withMemory({ limitBytes: LIMIT_BYTES })]],
+  ["the share, under allkeys-lru", [ofMachine, withMemory({ policy: "allkeys-lru" })]],
+  ["the share, under volatile-ttl", [ofMachine, withMemory({ policy: "volatile-ttl" })]]
+])("at the limit of %s, no write is refused", (_, limits) => {
+  it.effect("of reports that are sent one by one", () =>
+    Effect.gen(function*() {
+      const { leader, send } = yield* start(...limits)
+      const one = (at: number) => send(leader, [report(at, 0.04)])
+      expect(yield* elapse(Effect.all(times(16, one)))).toEqual(times(16, () => ["Ok"]))
+    }))
+
+  it.effect("of pipelines of large and short writes, at the leader and at a follower", () =>
+    Effect.gen(function*() {
+      const { follower, leader, send } = yield* start(...limits)
+      const pipeline = (id: string) =>
+        send(id, [report(id, 0.2), ...times(100, (at) => set(`${id}:${at}`, "{}"))])
+      const both = Effect.all([pipeline(leader), pipeline(follower)], { concurrency: 2 })
+      expect(new Set((yield* elapse(both)).flat())).toEqual(new Set(["Ok"]))
+    }))
+})
+
+it.effect("the large writes of the leader take turns with the writes of a follower", () =>
+  Effect.gen(function*() {
+    const { follower, leader, send, store } = yield* start(ofMachine)
+    const reports = yield* Effect.forkChild(send(leader, times(16, (at) => report(at, 0.04))))
+    yield* elapse(Effect.gen(function*() {
+      yield* send(follower, [set("session", "{}")])
+      expect(store.ownKeys.size - store.ownKeys.ttls.size).toBeLessThan(8)
+      yield* Fiber.join(reports)
+    }))
+  }))
+
+it.effect("writes are refused at once if the other keys alone exceed the limit", () =>
+  Effect.gen(function*() {
+    const { leader, send, store, timed } = yield* start(ofMachine)
+    const login = Effect.andThen(send(leader, [report(1, 1.2)]), timed(leader, set("a", "{}")))
+    const { millis, outcome } = yield* elapse(login)
+    expect([outcome, store.ownKeys.ttls.reloadableCount > 0]).toEqual(["Error", true])
+    expect(millis).toBeLessThan(50)
+  }))
+
+describe.each(["leader", "follower"] as const)("while eviction is far behind, the %s", (role) => {
+  it.effect("gets a refusal after one second, and the next one at once", () =>
+    Effect.gen(function*() {
+      const { overfill, timed, [role]: id } = yield* start(ofMachine)
+      const login = timed(id, set("session", "{}"))
+      const [, first, second] = yield* elapse(Effect.all([overfill, login, login]))
+      expect([first.outcome, second.outcome]).toEqual(["Error", "Error"])
+      expect(first.millis).toBeGreaterThan(900)
+      expect(first.millis).toBeLessThan(1_200)
+      expect(second.millis).toBeLessThan(200)
+    }))
+
+  const renewal = Command.encode({ _tag: "RenewLeases", process: 1, released: [] })
+  const once = { _tag: "Once", client: 1, secret: "", sequence: 1, answered: 0 } as const
+
+  it.effect.each([
+    ["a node", renewal],
+    ["a client", Command.encode({ ...once, command: renewal })]
+  ] as const)("renews the leases of %s within half a second", ([, command]) =>
+    Effect.gen(function*() {
+      const { overfill, timed, [role]: id } = yield* start(ofMachine)
+      const writes = [set("before", "{}"), command, set("after", "{}")]
+      const all = Effect.forEach(writes, (each) => timed(id, each), { concurrency: 3 })
+      const [, renewed, after] = yield* elapse(Effect.andThen(overfill, all))
+      // The rest is the time of the round trips.
+      expect(renewed!.millis).toBeLessThan(750)
+      expect(after!.millis).toBeGreaterThan(900)
+    }))
+})
