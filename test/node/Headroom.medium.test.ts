@@ -117,10 +117,12 @@ describe.each(["leader", "follower"] as const)("while eviction is far behind, th
   const renewal = Command.encode({ _tag: "RenewLeases", process: 1, released: [] })
   const once = { _tag: "Once", client: 1, secret: "", sequence: 1, answered: 0 } as const
 
-  it.effect.each([
-    ["a node", renewal],
-    ["a client", Command.encode({ ...once, command: renewal })]
-  ] as const)("renews the leases of %s within half a second", ([, command]) =>
+  it.effect.each(
+    [
+      ["a node", renewal],
+      ["a client", Command.encode({ ...once, command: renewal })]
+    ] as const
+  )("renews the leases of %s within half a second", ([, command]) =>
     Effect.gen(function*() {
       const { overfill, timed, [role]: id } = yield* start(ofMachine)
       const writes = [set("before", "{}"), command, set("after", "{}")]

@@ -4,8 +4,11 @@
  */
 import * as Command from "../../contract/Command.js"
 import type { World } from "../engine/World.js"
+import { LARGE_KEY } from "../faults/SwarmGivingWay.js"
 import type { Applied } from "../oracles/History.js"
 import { KEYS, TAGS } from "./LoadProgram.js"
+
+const EVICTABLE: ReadonlyArray<string> = [...KEYS, ...TAGS, LARGE_KEY]
 
 const hasShedValue = (command: Command.Command | undefined): boolean =>
   command?._tag === "Once"
@@ -20,7 +23,7 @@ export const checkEnd = (world: World, log: ReadonlyArray<Applied>): void => {
     const command = Command.decode(bytes)
     if (hasShedValue(command)) world.marks.hit("value of cached shed")
     if (command?._tag !== "Memory") continue
-    const kept = command.evicted.find(({ key }) => !KEYS.includes(key) && !TAGS.includes(key))
+    const kept = command.evicted.find(({ key }) => !EVICTABLE.includes(key))
     if (kept === undefined) continue
     world.violate("only-cached-evicted", `entry ${index} evicts ${kept.key} under noeviction`)
   }

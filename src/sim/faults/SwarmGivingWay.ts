@@ -1,6 +1,6 @@
 /**
  * Gives the nodes so little memory under `noeviction` that the values of `cached` must give way
- * (clients/LoadProgram.ts). All other writes of the scenario store sessions, which must stay.
+ * (clients/LoadProgram.ts). The writes of the scenario store sessions, which must stay.
  */
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
 import { COMPUTED, write } from "../cache/CacheDraws.js"
@@ -24,6 +24,10 @@ const SESSIONS: ReadonlyArray<ReadonlyArray<string>> = [
   ["session:4", "{}", "px", "60000"]
 ]
 
+/** A key that counts as a value of `cached`, and takes the store far beyond its limit. */
+export const LARGE_KEY = "large:1"
+const LARGE = [LARGE_KEY, `[1,"json",0,null,"large:",1]\n`.padEnd(LIMIT_BYTES.most), "px", "60000"]
+
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   if (!scenario.loadUsers || !dice.chance(PRESENT_PER_MILLE)) return scenario
   const isOfMachine = dice.chance(MACHINE_PER_MILLE)
@@ -31,9 +35,10 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     ...MemoryPolicy.defaults,
     [isOfMachine ? "keysBytes" : "limitBytes"]: dice.between(LIMIT_BYTES.least, LIMIT_BYTES.most)
   })
+  const writes = isOfMachine ? [...SESSIONS, LARGE] : SESSIONS
   const login = (operation: Operation): Operation =>
     operation.request.kind === "write"
-      ? { ...operation, request: write("set", ...SESSIONS[dice.below(SESSIONS.length)]!) }
+      ? { ...operation, request: write("set", ...writes[dice.below(writes.length)]!) }
       : operation
   return {
     ...scenario,

@@ -10,6 +10,8 @@ import * as Guarded from "../acl/Guarded.js"
 import type { Words } from "../conversations/Conversation.js"
 import * as Conversations from "../conversations/Conversation.js"
 import * as RedisPair from "../conversations/RedisPair.js"
+import { FakeNode } from "../FakeNode.js"
+import { serve } from "../FakeServer.js"
 import { RawClient, request } from "../RawClient.js"
 
 const lines = (all: string): ReadonlyArray<string> => all.split("; ")
@@ -144,6 +146,17 @@ describe("a transaction in a full cache", () => {
         expect((yield* admin.all(first, "multi", ...lines(calls), "exec")).slice(2))
           .toEqual(replies)
       }
+    }))
+
+  it.live("is queued if eviction can make room before its EXEC", () =>
+    Effect.gen(function*() {
+      const node = new FakeNode()
+      const { converse } = yield* serve({}, node)
+      yield* converse(request("SET", "p:1", `[1,"json",0,null,"p:",7]\n`, "EX", "3600"))
+      node.store.limitBytes = 1
+      node.store.shares = { ...node.store.shares, keysBytes: 1 }
+      expect(yield* converse(request("MULTI"), request("SET", "b", "1")))
+        .toBe("+OK\r\n+QUEUED\r\n")
     }))
 })
 
