@@ -90,6 +90,7 @@ describe("raftcache doctor", () => {
     // The last examination may have begun before a node listened, or before it had a leader.
     const early = addresses.flatMap((address) => [
       ...ofClosedPort(address),
+      skipped(address, "no answer to PING within 3 s"),
       skipped(address, "no answer to a read within 3 s")
     ])
     // Each examination warns of the dead address, so an earlier one would repeat these warnings.

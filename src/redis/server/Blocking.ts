@@ -3,6 +3,7 @@
  * and turns the end of the wait into a reply.
  */
 import type * as Waiters from "../../access/waiters/Waiters.js"
+import { canMakeRoom } from "../../kv/store/Eviction.js"
 import * as Authorization from "../acl/Authorization.js"
 import type { Client, Read, Server, WriteReply } from "../commands/Command.js"
 import { keysOf } from "../commands/DataCommands.js"
@@ -56,7 +57,8 @@ export const begin = ({ plan: { command, pop, wait }, words }: WaitRequest, host
     }
   }
   // As in Redis, a full store refuses BLMOVE at once, and not only when an item has come.
-  const isRefused = server.store.isFull && command.flags.includes("denyoom")
+  const isRefused = server.store.isFull && command.flags.includes("denyoom") &&
+    !canMakeRoom(server.store)
   const { database } = client
   const request = {
     command,

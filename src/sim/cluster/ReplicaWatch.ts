@@ -16,7 +16,7 @@ export interface Replica {
   appliedIndex: number
   /** Whether the next command has been applied only in part, or a snapshot is being restored. */
   isChanging: boolean
-  /** How often the node has been at work on a command with a trial, for which its requests may still wait. */
+  /** How often the node was at work on an entry with a trial, for which its requests may wait. */
   trialsSeen?: number
   /** Whether comparisons see one more key in it. No oracle does. */
   isOdd?: boolean

@@ -155,6 +155,17 @@ describe("a blocking pop", () => {
       expect(yield* ask("BLMOVE empty to LEFT LEFT 0")).toMatch(/^-OOM /)
       expect(yield* ask("BLPOP k 0")).toBe(request("k", "a"))
     }))
+
+  it.effect("waits in a full store if eviction can make room", () =>
+    Effect.gen(function*() {
+      const { ask, block, converse, node } = yield* setUp
+      yield* converse(request("SET", "p:1", `[1,"json",0,null,"p:",7]\n`, "EX", "3600"))
+      node.store.limitBytes = 1
+      const client = yield* block("BLMOVE k to LEFT LEFT 0")
+      node.store.limitBytes = 0
+      yield* ask("RPUSH k a")
+      yield* receives(client, "$1\r\na\r\n")
+    }))
 })
 
 describe("XREAD BLOCK", () => {

@@ -15,7 +15,7 @@ const countedIn = (...steps: Array<boolean>): Array<boolean> => {
   }
   const replica = { machine, trialsSeen: 0 }
   const { apply } = ReplicaWatch.make(0, replica as never, 1, {} as never, { hit() {} } as never)
-  const left = apply(new Uint8Array(), 1, 1, true) as Steps
+  const left = apply(new Uint8Array(), 1, 1, true) as Iterator<undefined>
   return steps.map(() => {
     const before = replica.trialsSeen
     left.next()

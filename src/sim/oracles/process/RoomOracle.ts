@@ -1,11 +1,10 @@
 /**
  * Checks that a leader logs no command of a client that its full store would refuse, while the
- * values of `cached` can still make room (docs/adr/0012-memory.md). The exceptions are batches with
- * the renewal of a lease, commands during a trial, and commands that have been held for too long.
+ * values of `cached` can still make room (docs/adr/0012-memory.md). The exceptions are commands in
+ * front of the renewal of a lease, commands during a trial, and those that were held for too long.
  */
 import * as Command from "../../../contract/Command.js"
 import * as Log from "../../../raft/Log.js"
-import * as Proposal from "../../../wire/Proposal.js"
 import type { Machine } from "../../Application.js"
 import type { World } from "../../engine/World.js"
 import type { StepOracle } from "./StepOracle.js"
@@ -18,17 +17,28 @@ const isRenewal = (bytes: Uint8Array): boolean => {
   return command?._tag === "Once" ? isRenewal(command.command) : command?._tag === "RenewLeases"
 }
 
-export const make = (world: World, { store, trials }: Machine): StepOracle => {
+export const make = (world: World, { shedding, store, trials }: Machine): StepOracle => {
   /** When this node last logged commands with room to spare. No hold has begun before that. */
   let roomAt = -Infinity
+  // The batch may lack the renewal that it was formed for, as when that is a duplicate.
+  let hasFoundRenewal = false
+  if (shedding !== undefined) {
+    const { isUrgent } = shedding
+    Object.assign(shedding, {
+      isUrgent: (command: Uint8Array): boolean => {
+        hasFoundRenewal ||= isRenewal(command)
+        return isUrgent(command)
+      }
+    })
+  }
   return {
     check: ({ before: { applied, config, log, now, role }, event }) => {
+      const isForRenewal = hasFoundRenewal
+      hasFoundRenewal = false
       if (store?.memory.policy !== "noeviction" || role !== "Leader") return
       // Verdicts have no `together`, and it counts the chores and the first command.
       if (event._tag !== "Propose" || event.together === undefined) return
-      const commands = event.items.slice(event.together - 1)
-        .map(({ bytes }) => Proposal.decode(bytes)?.command ?? new Uint8Array())
-      if (commands.length === 0 || trials?.current() !== undefined) return
+      if (event.items.length < event.together || trials?.current() !== undefined) return
       const { limitBytes, memory, ownKeys: { ttls }, shares, usedBytes } = store
       // A small heap can begin a hold, too.
       if (memory.heapLimitBytes !== undefined) return
@@ -38,7 +48,7 @@ export const make = (world: World, { store, trials }: Machine): StepOracle => {
       const canMakeRoom = ttls.reloadableCount > 0 &&
         usedBytes - ttls.reloadableBytes <= allowedBytes
       if (!store.isFull || !canMakeRoom || now >= roomAt + HOLD_TICKS) return
-      if (commands.some(isRenewal)) return
+      if (isForRenewal) return
       world.violate(
         "waits-for-eviction",
         `${config.id} logs commands while its store is full, and has ${ttls.reloadableBytes} ` +
