@@ -7,6 +7,7 @@ import type { Writes } from "../../../node/requests/Writes.js"
 import type { Action } from "../../../raft/Action.js"
 import type { Index } from "../../../raft/EntryId.js"
 import type { Event, NodeId, Propose } from "../../../raft/Event.js"
+import * as Log from "../../../raft/Log.js"
 import type { State } from "../../../raft/State.js"
 import * as Proposal from "../../../wire/Proposal.js"
 import type { Machine } from "../../Application.js"
@@ -18,6 +19,8 @@ interface Refusal {
   /** In ticks. */
   readonly at: number
   readonly isVerdict: boolean
+  /** The size of the refused batch. */
+  readonly bytes: number
   /** `Log.unloaded` at that time. */
   readonly unloaded: Index
 }
@@ -27,12 +30,18 @@ export class RetryOracle implements StepOracle {
   readonly #world: Pick<World, "violate">
   readonly #backlog: BacklogOracle
   readonly #trials: Machine["trials"]
+  readonly #shedding: Machine["shedding"]
   /** Defined if the Raft core has refused this node's latest write. */
   #refusal: Refusal | undefined
   /** By follower: the last tick at which the snapshot transfer to it progressed. */
   readonly #transferChangedAt = new Map<NodeId, number>()
 
-  constructor(world: Pick<World, "violate">, backlog: BacklogOracle, trials?: Machine["trials"]) {
+  constructor(
+    world: Pick<World, "violate">,
+    backlog: BacklogOracle,
+    { shedding, trials }: Pick<Machine, "shedding" | "trials">
+  ) {
+    this.#shedding = shedding
     this.#trials = trials
     this.#backlog = backlog
     this.#world = world
@@ -59,7 +68,8 @@ export class RetryOracle implements StepOracle {
     const isRefused = actions.some((action) => action._tag === "Reply" && action.ref === last.ref)
     const command = Proposal.decode(last.bytes)?.command
     const isVerdict = command !== undefined && this.#trials?.isVerdict(command) === true
-    this.#refusal = isRefused ? { at: now, isVerdict, unloaded } : undefined
+    const bytes = items.reduce((sum, item) => sum + item.bytes.length, 0)
+    this.#refusal = isRefused ? { at: now, bytes, isVerdict, unloaded } : undefined
   }
 
   /**
@@ -70,17 +80,25 @@ export class RetryOracle implements StepOracle {
   #checkWrites(state: State): void {
     const { applied, applying, config: { id }, log, now, transfer, writes } = state
     if (this.#refusal === undefined || now === this.#refusal.at) return
-    const { at, isVerdict, unloaded } = this.#refusal
+    const { at, bytes, isVerdict, unloaded } = this.#refusal
     // Entries that have left the memory may hold another verdict, so the leader first reads them
     // back (node/Verdicts.ts).
     if (isVerdict && log.unloaded > unloaded) return
     // A leader whose window is full first applies its last batch (docs/adr/0052-admission.md).
     if (!isVerdict && applying > applied && this.writes?.exceedsWindow === true) return
+    if (!isVerdict && this.#mayNotFit(state, bytes)) return
     if (writes.length > 0 || transfer !== undefined || this.#backlog.isFull(state)) return
     this.#world.violate(
       "retried-in-time",
       `${id} has not retried a write that its Raft core refused ${now - at} ticks ago`
     )
+  }
+
+  /** Such writes wait for eviction. Each byte counts four times (docs/adr/0012-memory.md). */
+  #mayNotFit({ applied, log }: State, bytes: number): boolean {
+    if (this.#shedding === undefined) return false
+    const unappliedBytes = Log.rangeBytes(log, applied + 1, Log.lastId(log).index)
+    return 4 * (bytes + unappliedBytes) >= this.#shedding.headroomBytes()
   }
 
   #checkTransfers(before: State, event: Event, after: State, actions: ReadonlyArray<Action>): void {

@@ -30,7 +30,7 @@ const trials = { current: () => undefined, isVerdict: ([kind]: Uint8Array) => ki
 /** A leader whose steps have the results that the test gives them. */
 const makeLeader = () => {
   const world = Scenarios.world()
-  const oracle = new RetryOracle(world, new BacklogOracle(world), trials)
+  const oracle = new RetryOracle(world, new BacklogOracle(world), { trials })
   let state: State.State = { ...blank, role: "Leader", term: 1 }
   const step = (event: Event, changes: Partial<State.State> = {}, actions: Array<Action> = []) => {
     const before = state
