@@ -3,6 +3,7 @@ import { describe, expect, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import * as Command from "../../src/contract/Command.js"
 import type { Store } from "../../src/kv/store/Store.js"
+import { unappliedBytes } from "../../src/node/LeaderBatch.js"
 import * as TestCluster from "./TestCluster.js"
 import { elapse, set, told, until } from "./TestCluster.js"
 
@@ -132,4 +133,10 @@ describe.each(["leader", "follower"] as const)("while eviction is far behind, th
       expect(renewed!.millis).toBeLessThan(750)
       expect(after!.millis).toBeGreaterThan(900)
     }))
+})
+
+it("a large entry counts in full after it has left the memory together with a short one", () => {
+  const outline = [{ first: 1, last: 2, term: 1, bytes: 1_000 }]
+  const log = { last: 2, outline, unloaded: 2 } as never
+  expect([1, 2].map((applied) => unappliedBytes({ applied, log }))).toEqual([1_000, 0])
 })

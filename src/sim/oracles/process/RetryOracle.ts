@@ -3,11 +3,11 @@
  * chunk of a snapshot. The liveness check at the end of a run rarely notices a missing retry,
  * because a longer timeout, a new snapshot or a new leader usually ends the wait.
  */
+import { unappliedBytes } from "../../../node/LeaderBatch.js"
 import type { Writes } from "../../../node/requests/Writes.js"
 import type { Action } from "../../../raft/Action.js"
 import type { Index } from "../../../raft/EntryId.js"
 import type { Event, NodeId, Propose } from "../../../raft/Event.js"
-import * as Log from "../../../raft/Log.js"
 import type { State } from "../../../raft/State.js"
 import * as Proposal from "../../../wire/Proposal.js"
 import type { Machine } from "../../Application.js"
@@ -95,10 +95,9 @@ export class RetryOracle implements StepOracle {
   }
 
   /** Such writes wait for eviction. Each byte counts four times (docs/adr/0012-memory.md). */
-  #mayNotFit({ applied, log }: State, bytes: number): boolean {
+  #mayNotFit(state: State, bytes: number): boolean {
     if (this.#shedding === undefined) return false
-    const unappliedBytes = Log.rangeBytes(log, applied + 1, Log.lastId(log).index)
-    return 4 * (bytes + unappliedBytes) >= this.#shedding.headroomBytes()
+    return 4 * (bytes + unappliedBytes(state)) >= this.#shedding.headroomBytes()
   }
 
   #checkTransfers(before: State, event: Event, after: State, actions: ReadonlyArray<Action>): void {
