@@ -50,7 +50,7 @@ const WRONG_FILES: ReadonlyArray<readonly [pattern: RegExp, mistake: string]> = 
   [/^\s*#(\s|#*(\r?\n|$))/, "begins with a comment"],
   [/^\s*(requirepass|masterauth|user)[ \t]/i, "looks like a configuration of Redis"],
   [
-    /^(export )?\w*pass(word)?[ \t]*(=[^=\r\n]|:[ \t])/i,
+    /^(export )?(\w*pass(word)?[ \t]*(=[^=\r\n]|:[ \t])|\w*(_pass|password)=)/i,
     "looks like a setting, with a name and a value"
   ],
   [/^-----BEGIN |^\{\s*"/, "looks like a key, a certificate or JSON"],

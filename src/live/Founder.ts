@@ -40,6 +40,7 @@ export const listenFirst = (
   const network = TcpNetwork.layer({
     ...options,
     ...NO_CLUSTER,
+    listen: { ...options.listen, isProvisional: true },
     identity: { ...NO_CLUSTER.identity, nodeId },
     dialledAlone: (caller) =>
       Deferred.doneUnsafe(called, Effect.fail(StorageFailure.dialled(path, nodeId, caller)))

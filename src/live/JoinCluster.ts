@@ -45,7 +45,9 @@ export const introduce = (
   join: Join
 ): Effect.Effect<string, RedisClientError> =>
   Effect.gen(function*() {
-    const look = Effect.map(ask(join, ["RAFT", "MEMBERS"]), (value) => viewOf(value, self))
+    // A member that has lost its folder knows of no leader, although the others have one.
+    const isFinal = (value: RespValue.Value): boolean => !viewOf(value, self).isUnfounded
+    const look = Effect.map(ask(join, ["RAFT", "MEMBERS"], isFinal), (value) => viewOf(value, self))
     let view = yield* look
     if (view.isUnfounded) {
       if (view.known !== undefined) {
@@ -131,20 +133,26 @@ const isTemporary = ({ reply }: RedisClientError): boolean => ErrorReason.isTran
 /**
  * Sends a request to one address after the other, until a member carries it out or refuses it
  * permanently. Otherwise fails with a temporary refusal, or with all errors if none has answered.
+ * A reply that is not final counts only if no other member gives one.
  */
 const askEach = (
   { at, others }: Join,
-  argv: ReadonlyArray<string>
+  argv: ReadonlyArray<string>,
+  isFinal: (value: RespValue.Value) => boolean
 ): Effect.Effect<RespValue.Value, RedisClientError> =>
   Effect.gen(function*() {
     const errors: Array<RedisClientError> = []
+    let provisional: RespValue.Value | undefined
     for (const address of [at, ...others]) {
       const reply = yield* Effect.result(RedisClient.ask(address, argv))
-      if (Result.isSuccess(reply) || !isUnanswered(reply.failure) && !isTemporary(reply.failure)) {
-        return yield* Effect.fromResult(reply)
-      }
-      errors.push(reply.failure)
+      if (Result.isSuccess(reply)) {
+        if (isFinal(reply.success)) return reply.success
+        provisional ??= reply.success
+      } else if (isUnanswered(reply.failure) || isTemporary(reply.failure)) {
+        errors.push(reply.failure)
+      } else return yield* reply.failure
     }
+    if (provisional !== undefined) return provisional
     const message = errors.map((error) => error.message).join("; ")
     return yield* errors.find(isTemporary) ?? new RedisClientError({ reason: "NoAnswer", message })
   })
@@ -152,7 +160,8 @@ const askEach = (
 /** Repeats `askEach`: without limit while members answer, and otherwise for a limited time. */
 const ask = (
   join: Join,
-  argv: ReadonlyArray<string>
+  argv: ReadonlyArray<string>,
+  isFinal: (value: RespValue.Value) => boolean = () => true
 ): Effect.Effect<RespValue.Value, RedisClientError> => {
   let logged = ""
   const logOnce = (error: RedisClientError) =>
@@ -163,7 +172,7 @@ const ask = (
       logged = error.message
       return Effect.logInfo(`cannot join the cluster yet, trying again: ${error.message}`)
     })
-  return askEach(join, argv).pipe(
+  return askEach(join, argv, isFinal).pipe(
     Effect.tapError(logOnce),
     Effect.retry({ while: isUnanswered, schedule: spacedUpTo(RETRY_MILLIS, ANSWER_WAIT_MILLIS) }),
     Effect.retry({ while: isTemporary, schedule: Schedule.spaced(RETRY_MILLIS) })

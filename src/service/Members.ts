@@ -108,6 +108,7 @@ export const toNew = (member: Member): NewMember => ({
 
 /** Why nodes with empty logs elect no leader (raft/election/Election.ts), and what to do. */
 export const NEEDS_FOUNDERS =
-  "A new cluster needs all its members for its first election, so start them all with the same --peers. If the cluster " +
-  "is not new, data folders are missing: see docs/recovery.md#a-lost-data-folder. If it has " +
-  "never served a request and a member or its folder is lost, start all nodes with empty folders"
+  "A new cluster needs all its members for its first election, so start them all with the same " +
+  "--peers. If the cluster is not new, data folders are missing: see " +
+  "docs/recovery.md#a-lost-data-folder. If it has never served a request and a member or its " +
+  "folder is lost, start all nodes with empty folders"

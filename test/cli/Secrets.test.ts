@@ -24,6 +24,7 @@ describe("a password file", () => {
     ["requirepass secret\n", /configuration of Redis/],
     ["user default on >secret ~* +@all\n", /configuration of Redis/],
     ["REDIS_PASSWORD=secret\n", /a name and a value/],
+    ["REDIS_PASSWORD=\n", /a name and a value/],
     ["password: secret\n", /a name and a value/],
     ["ann $scrypt$ln=14,r=8,p=1$c2FsdA==$a2V5\n", /--users/],
     ["-----BEGIN PRIVATE KEY-----\n", /key/],

@@ -131,9 +131,11 @@ describe.each([
   it("the error for SUBSCRIBE shows a call that subscribes", async () => {
     const run = await program()
     const message = await messageOf(() => run(`cache.command(["SUBSCRIBE", "a"])`))
-    const calls = message.match(/\S+\.subscribe(\(\))?/g) ?? []
-    expect(calls).toHaveLength(2)
-    expect(await run(calls[hasPromises ? 0 : 1]!)).toBeDefined()
+    const [, method, channel] = /use (\w+) of messages\.(\S+\))/.exec(message)!
+    const call = hasPromises
+      ? `cache.messages.${channel}.${method}()`
+      : `Messages.${channel}.${method}`
+    expect(await run(call)).toBeDefined()
   })
 
   it("the error for a host and a port shows a call that connects", async () => {

@@ -56,8 +56,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A node opens the same session at every start",
     source: "etcd-io/etcd#3587",
     file: "node/log/WriteAheadLog.ts",
-    find: "yield* DataFolder.countStart(opened, mayLackEntries)",
-    replace: "(yield* DataFolder.countStart({ ...opened, start: 0 }, mayLackEntries))"
+    find: "yield* DataFolder.countStart(corrected, mayLackEntries)",
+    replace: "(yield* DataFolder.countStart({ ...corrected, start: 0 }, mayLackEntries))"
   },
   {
     id: "X07",

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import * as Command from "../../src/contract/Command.js"
+import * as Eviction from "../../src/kv/store/Eviction.js"
 import type { Store } from "../../src/kv/store/Store.js"
 import { unappliedBytes } from "../../src/node/LeaderBatch.js"
 import * as TestCluster from "./TestCluster.js"
@@ -57,7 +58,7 @@ const start = (...limits: Array<(store: Store) => void>) =>
       cluster.hub.setFaults({ delayMinMillis: 30, delayMaxMillis: 30 })
       return send(leader, [report("large", 0.8)])
     })
-    return { follower, leader, overfill, send, store, timed }
+    return { follower, hub: cluster.hub, leader, overfill, send, store, timed }
   })
 
 describe.each([
@@ -94,6 +95,24 @@ it.effect("the large writes of the leader take turns with the writes of a follow
     }))
   }))
 
+it.effect("the writes of a follower get an outcome, although room comes only slowly", () =>
+  Effect.gen(function*() {
+    const { follower, hub, send } = yield* start(ofMachine)
+    hub.setFaults({ delayMinMillis: 50, delayMaxMillis: 50 })
+    const outcomes = yield* elapse(send(follower, times(16, (at) => report(at, 0.05))))
+    expect(new Set(outcomes)).toEqual(new Set(["Ok", "Error"]))
+  }))
+
+it.effect("writes are not slowed down for a few values that could be evicted", () =>
+  Effect.gen(function*() {
+    const { leader, send, store } = yield* start(withMemory({ limitBytes: LIMIT_BYTES }))
+    expect(Eviction.headroomOf(store)).toBeLessThan(Infinity)
+    yield* elapse(Effect.all(times(19, (at) => send(leader, [report(at, 0.05)]))))
+    yield* until(() => store.usedBytes <= LIMIT_BYTES)
+    expect(store.ownKeys.ttls.reloadableCount).toBeGreaterThan(0)
+    expect(Eviction.headroomOf(store)).toBe(Infinity)
+  }))
+
 it.effect("writes are refused at once if the other keys alone exceed the limit", () =>
   Effect.gen(function*() {
     const { leader, send, store, timed } = yield* start(ofMachine)
@@ -104,14 +123,14 @@ it.effect("writes are refused at once if the other keys alone exceed the limit",
   }))
 
 describe.each(["leader", "follower"] as const)("while eviction is far behind, the %s", (role) => {
-  it.effect("gets a refusal after one second, and the next one at once", () =>
+  it.effect("gets a refusal after two seconds, and the next one at once", () =>
     Effect.gen(function*() {
       const { overfill, timed, [role]: id } = yield* start(ofMachine)
       const login = timed(id, set("session", "{}"))
       const [, first, second] = yield* elapse(Effect.all([overfill, login, login]))
       expect([first.outcome, second.outcome]).toEqual(["Error", "Error"])
-      expect(first.millis).toBeGreaterThan(900)
-      expect(first.millis).toBeLessThan(1_200)
+      expect(first.millis).toBeGreaterThan(1_900)
+      expect(first.millis).toBeLessThan(2_200)
       expect(second.millis).toBeLessThan(200)
     }))
 
@@ -131,7 +150,7 @@ describe.each(["leader", "follower"] as const)("while eviction is far behind, th
       const [, renewed, after] = yield* elapse(Effect.andThen(overfill, all))
       // The rest is the time of the round trips.
       expect(renewed!.millis).toBeLessThan(750)
-      expect(after!.millis).toBeGreaterThan(900)
+      expect(after!.millis).toBeGreaterThan(1_900)
     }))
 })
 

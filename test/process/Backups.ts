@@ -14,9 +14,9 @@ export const restore = async (file: string): Promise<Node> => {
   const [peerPort, redisPort] = await freePorts(2)
   const program = new Program(["restore", file, ...into(temporaryFolder(), peerPort)])
   assert.strictEqual((await program.ended).code, 0, program.output)
-  const [, id, peers, folder] = /raftcache --id (\S+) --peers (\S+) --data (\S+)/
+  const [, id, listen, folder] = /raftcache --id (\S+) --listen (\S+) --data (\S+)/
     .exec(program.output)!
-  const node = new Node(id!, redisPort!, folder!, ["--peers", peers!])
+  const node = new Node(id!, redisPort!, folder!, ["--listen", listen!])
   await node.start()
   return node
 }

@@ -41,8 +41,10 @@ const grown = async (flags: ReadonlyArray<string> = []) => {
 }
 
 describe("the first node of a cluster that has grown, without its folder", () => {
-  it.each([[[]], [["secret"]]])("refuses to start, and creates nothing: %j", async (secret) => {
-    const { first } = await grown(secret.flatMap(() => secretFlags("a")))
+  it.each(["none", "accept", "require"])("creates nothing, with the secret: %s", async (mode) => {
+    const { first } = await grown(
+      mode === "none" ? [] : [...secretFlags("a"), "--cluster-tls", mode]
+    )
     const output = await failureOf(first.launch())
     expect(output).toMatch(/has no data, but n2 dials n1 as a member of another cluster/)
     expect(output).not.toMatch(/for Redis clients/)
@@ -79,7 +81,7 @@ describe("a node that founds a cluster alone", () => {
 
   it.each([
     ["under another id", "n3", [], /were set up for different clusters/],
-    ["without its secret", "n1", ["--cluster-tls", "accept"], /were set up for different clusters/]
+    ["without its secret", "n1", ["--cluster-tls", "send"], /were set up for different clusters/]
   ])("ignores a call %s", async (_, wanted, mode, refusal) => {
     const [one, two] = await addresses(2)
     const caller = await nodeOf("n2", ["--peers", `${wanted}=${one},n2=${two}`])
@@ -115,7 +117,8 @@ it("the command that recover prints serves beside a survivor, and founds nothing
   const [, flags] = /Start it: raftcache --id n1 (.*) --data/.exec(recover.output)!
   const node = await nodeOf("n1", flags!.split(" "), data)
   await survivor.start()
-  await node.start()
+  // The shell may still have the variable of the old cluster.
+  await node.start({ environment: { RAFTCACHE_PEERS: "n1=127.0.0.1:1,n2=127.0.0.1:2" } })
   await node.program.said(/were set up for different clusters/)
   expect(await send(node, "GET", "balance")).toBe("100")
 
@@ -174,4 +177,17 @@ describe("before the first election", () => {
     await third.start()
     await further.program.said(/serves requests/)
   })
+})
+
+it("a node that replaces a lost one joins, although it asks that one first", async () => {
+  const cluster = await Cluster.start()
+  const [lost, second] = cluster.nodes as [Node, Node]
+  await lost.end("SIGKILL")
+  rmSync(lost.folder, { recursive: true })
+  await lost.start()
+  const at = [lost, second].map(({ redisPort }) => `127.0.0.1:${redisPort}`).join()
+  const [listen] = await addresses(1)
+  const node = await nodeOf("n4", ["--join", at, "--listen", listen!, "--replaces", "n1"])
+  await node.launch().said(/serves requests/)
+  expect(node.program.output).not.toContain("never had a leader")
 })

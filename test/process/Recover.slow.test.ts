@@ -45,7 +45,7 @@ describe("raftcache recover", () => {
     const address = `127.0.0.1:${port}`
     const done = await recover(n1, to, "--force", "--listen", address)
     assert.strictEqual(done.code, 0, done.text)
-    assert.include(done.text, `raftcache --id n1 --peers n1=${address} --data ${to}`)
+    assert.include(done.text, `raftcache --id n1 --listen ${address} --data ${to}`)
     const again = new Node("n1", redisPort!, to, ["--peers", `n1=${address}`])
     await again.start()
     const client = await again.connect()

@@ -75,12 +75,16 @@ describe("an option that a call would not carry out", () => {
 describe("a peer port that other machines could reach", () => {
   // No machine has this address, so a node that protected mode lets pass opens no port.
   const bind = "192.0.2.1:7101"
+  // A single node would try its port before it creates a file.
+  const peers = "n1=127.0.0.1:7101,n2=127.0.0.1:7102"
   const outcomeOf = (more: object) =>
     Effect.flatMap(
       temporaryFolder,
       (data) =>
         Effect.promise(() =>
-          open(alone(data, { bind, log: () => {}, ...more })).catch(({ message }: Error) => ({
+          open(alone(data, { bind, log: () => {}, peers, ...more })).catch((
+            { message }: Error
+          ) => ({
             isRefused: message.includes("--cluster-secret-file"),
             hasFiles: readdirSync(data).length > 0
           }))

@@ -25,7 +25,7 @@ const problemOf = (path: string): string | undefined => {
   if (hasData(meant) && !hasData(path)) {
     return `${shown} has no data, but ${meant} has. Remove the quotes, spaces or comment`
   }
-  const doubt = missingIn(path).map(TypedText.doubtAbout).findLast((each) => each !== undefined)
+  const doubt = missingIn(path).map(TypedText.doubtAboutName).findLast((each) => each !== undefined)
   return doubt && `${shown} does not exist, and is not created, because a name in it ${doubt}. ` +
       "Correct the path. If it is meant as it stands, create the folder first"
 }

@@ -7,8 +7,17 @@ const QUOTED = /^(["'`])(.*)\1$|^[\u2018\u201c](.*)[\u2019\u201d]$/s
 
 const COMMENT = /\s#.*$/s
 
-/** Forms that may be a part of a random password count only as a whole value or a first folder. */
-const VARIABLE = /\$\{\w+\}|\$\(\w+\)|^(\$([A-Z_]+|\w+_\w+|\{.*\}|\(.*\))|\{\{.*\}\})(\/|$)/
+/** Only a long name in capitals counts within a value, which may be a random password. */
+const VARIABLE = new RegExp(
+  [
+    /\$\{[A-Z][A-Z\d_]{3,}\}|\$\([A-Z][A-Z\d_]{3,}\)/,
+    /^\$([A-Z_][A-Z\d_]*|[a-z]+_[a-z_]+|password|secret|\{.*\}|\(.*\))$/,
+    /^(\{\{.*\}\}|%[A-Z_]+%)$/
+  ].map(({ source }) => source).join("|")
+)
+
+/** Unlike a password, the name of a folder has no random characters. */
+const VARIABLE_IN_NAME = /\$[a-z_{(]|\{\{.*\}\}|%[a-z_]+%|^(undefined|null)$/i
 
 const UNREPLACED = "names a variable that nothing has replaced"
 
@@ -19,11 +28,15 @@ const DOUBTS: ReadonlyArray<readonly [pattern: RegExp, doubt: string]> = [
   [QUOTED, "has quotes around it"],
   [COMMENT, "ends with what looks like a comment"],
   [VARIABLE, UNREPLACED],
+  [/^\$[A-Z_]+\//, UNREPLACED],
   [/^~(\/|$)/, "begins with ~, which only a shell replaces"]
 ]
 
 export const doubtAbout = (text: string): string | undefined =>
   DOUBTS.find(([pattern]) => pattern.test(text))?.[1]
+
+export const doubtAboutName = (name: string): string | undefined =>
+  doubtAbout(name) ?? (VARIABLE_IN_NAME.test(name) ? UNREPLACED : undefined)
 
 /** The value without the spaces and quotes around it, and without a comment. */
 export const clean = (text: string): string =>
@@ -33,7 +46,10 @@ export const clean = (text: string): string =>
 const PLACEHOLDERS: ReadonlyArray<readonly [pattern: RegExp, mistake: string]> = [
   [/^(#\s.*|#*)$/s, "has only spaces, quotes or a comment"],
   [VARIABLE, UNREPLACED],
-  [/^(undefined|null)$/, "is what a program prints for a missing value"],
+  [
+    /^(undefined|null|None|<no value>|\[object \w+\])$/,
+    "is what a program prints for a missing value"
+  ],
   [/^-----BEGIN [A-Z ]+-----$/, "is the first line of a key or a certificate"]
 ]
 

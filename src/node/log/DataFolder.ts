@@ -91,9 +91,9 @@ export const open = (options: Options): Effect.Effect<DataFolder, Failure, Disk>
   })
 
 /**
- * The identity of a blank folder whose node is started with `options`. It takes corrected addresses,
- * but no other members. The old members may have elected a leader without this node, and a majority
- * of them then keeps its list. So a new list can found no second cluster only if it needs them, too.
+ * The identity of a blank folder whose node is started with `options`. It takes corrected
+ * addresses, but no other members. The old members may have elected a leader without this node, and
+ * a majority of them then keeps its list. A new list that needs them, too, founds nothing then.
  */
 export const corrected = (self: DataFolder, { clusterId, members }: Options): DataFolder => {
   const [before, now] = [self.members, members].map((each) => Object.keys(each).sort().join())

@@ -59,12 +59,12 @@ export class ForwardedProposals {
    */
   takeUrgent(
     untilAt: number,
-    isUrgent: (proposal: Uint8Array) => boolean
+    isUrgent: (waiting: ForwardedProposal) => boolean
   ): ReadonlyArray<ForwardedProposal> {
     const lastByNode = new Map<NodeId, number>()
-    for (const [place, { at, from, proposal }] of this.#waiting.entries()) {
-      if (at > untilAt) break
-      if (isUrgent(proposal)) lastByNode.set(from, place)
+    for (const [place, waiting] of this.#waiting.entries()) {
+      if (waiting.at > untilAt) break
+      if (isUrgent(waiting)) lastByNode.set(waiting.from, place)
     }
     if (lastByNode.size === 0) return []
     const { kept = [], taken = [] } = Object.groupBy(

@@ -47,6 +47,9 @@ describe.each(Object.keys(READERS))("the data folder of %s", (reader) => {
     ["DATA # see docs/deployment.md", "comment"],
     ["DATA/${NODE}", "nothing has replaced"],
     ["$STATE_DIRECTORY/n1", "nothing has replaced"],
+    ["DATA/node-$id", "nothing has replaced"],
+    ["DATA/n-${ID:-n1}", "nothing has replaced"],
+    ["undefined/n1", "nothing has replaced"],
     ["~/data", "only a shell"]
   ])("is not created as %j", (path, doubt) => {
     expect(read(path.replace("DATA", join(temporaryFolder(), "data"))))

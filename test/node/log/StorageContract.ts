@@ -212,12 +212,18 @@ export const contract = (name: string, place: Place): void => {
       }))
 
     spec(
-      "keeps its cluster id if it is opened with another one",
+      "takes corrected addresses and their cluster id only until it has a term",
       (open) =>
         Effect.gen(function*() {
           yield* reopened(open)
-          const { identity } = yield* reopened(open, { clusterId: "00000000000000c2" })
-          assert.strictEqual(identity.clusterId, options.clusterId)
+          const members = { ...options.members, n3: "10.0.0.9:7101" }
+          const corrected = open({ ...options, clusterId: "00000000000000c2", members })
+          yield* using(corrected, (storage) => storage.persist(history.slice(0, 1)))
+          const { bootstrap, identity } = yield* reopened(open)
+          assert.deepStrictEqual(
+            [identity.clusterId, bootstrap.addresses],
+            ["00000000000000c2", members]
+          )
         })
     )
 

@@ -9,8 +9,8 @@ import type { Machine } from "../../Application.js"
 import type { World } from "../../engine/World.js"
 import type { StepOracle } from "./StepOracle.js"
 
-/** The documented limit of a hold, which is one second. */
-const HOLD_TICKS = 100
+/** The documented limit of a hold, which is two seconds. */
+const HOLD_TICKS = 200
 
 const isRenewal = (bytes: Uint8Array): boolean => {
   const command = Command.decode(bytes)
