@@ -36,8 +36,9 @@ const UNITS: ReadonlyMap<string, number> = new Map(
   )
 )
 
+/** Only the texts of Effect, which have a space, can be negative. */
 const ofText = (text: string): number => {
-  const [, count, unit = ""] = /^(-?[\d.]+)\s*([a-z]+)$/.exec(text) ?? []
+  const [, count, unit = ""] = /^(-[\d.]+(?=\s)|[\d.]+)\s*([a-z]+)$/.exec(text) ?? []
   return /^-?Infinity$/.test(text) ? Number(text) : Number(count) * (UNITS.get(unit) ?? NaN)
 }
 

@@ -55,6 +55,7 @@ describe("the parser", () => {
     [[1]],
     ["1 month"],
     ["3600"],
+    ["-5m"],
     [""],
     [null],
     [true]

@@ -46,7 +46,7 @@ describe("raftcache recover", () => {
     const done = await recover(n1, to, "--force", "--listen", address)
     assert.strictEqual(done.code, 0, done.text)
     assert.include(done.text, `raftcache --id n1 --listen ${address} --data ${to}`)
-    const again = new Node("n1", redisPort!, to, ["--peers", `n1=${address}`])
+    const again = new Node("n1", redisPort!, to, ["--listen", address])
     await again.start()
     const client = await again.connect()
     for (const { id } of cluster.nodes) {
