@@ -124,7 +124,7 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
         gate: { isOpen: (peer) => isReachable(id) && isReachable(peer) },
         ...(data === undefined ? { storage: inMemory(disk) } : {})
       }
-      const node = RaftCache.layer({ id, peers, data: `${data}/${id}` }, world)
+      const node = RaftCache.layer({ id, peers, data: `${data ?? "memory"}/${id}` }, world)
       return Layer.provideMerge(RedisServer.layer({ host: HOST, port: redisPort }), node)
     }
 
