@@ -191,6 +191,8 @@ export interface Options {
   readonly stringLimitBytes?: number
   /** Sees each value first. Returns true if it is a message of the server, and not a reply. */
   readonly takePush?: ((value: RespValue.Value) => boolean) | undefined
+  /** See `RespValue.Reader.takeBatch`. */
+  readonly takeBatch?: ((bytes: Uint8Array) => boolean) | undefined
   /** Called after each piece of bytes that has arrived. */
   readonly onBytes?: (() => void) | undefined
   /** Whether the address has served this client before, so that its port and scheme are right. */
@@ -223,7 +225,7 @@ export interface Connection {
 const sender = (
   address: Address,
   socket: Transport.Socket,
-  { hasServed = false, onBytes, stringLimitBytes, takePush }: Options
+  { hasServed = false, onBytes, stringLimitBytes, takeBatch, takePush }: Options
 ): Omit<Connection, "ask"> => {
   const failed = Deferred.makeUnsafe<never, RedisClientError>()
   const replies: Array<RespValue.Value> = []
@@ -243,6 +245,7 @@ const sender = (
     hasReplied = true
     if (takePush?.(value) !== true) replies.push(value)
   }, stringLimitBytes)
+  reader.takeBatch = takeBatch
   socket.read({
     received: (chunk) => {
       if (!reader.add(chunk)) {

@@ -30,10 +30,10 @@ export interface LinkHandlers {
 export interface Link {
   /**
    * Queues the message and returns at once, also while the link is still being opened. Messages of
-   * one tick travel together, except that reads may leave earlier. The message must not be modified
+   * one tick travel together. With `isDue`, they leave now. The message must not be modified
    * afterwards.
    */
-  readonly send: (message: Uint8Array, isRead?: boolean) => void
+  readonly send: (message: Uint8Array, isDue?: boolean) => void
   /** Drops what is queued, and closes the link. */
   readonly close: () => void
 }

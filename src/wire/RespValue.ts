@@ -45,6 +45,8 @@ interface OpenString {
 export class Reader {
   /** How many more bytes of strings are kept. */
   roomBytes = Infinity
+  /** Is offered each array of one string first, as bytes that it may keep. True if it takes it. */
+  takeBatch: ((bytes: Uint8Array) => boolean) | undefined
   readonly #received: (reply: Value) => void
   readonly #stringLimitBytes: number
   /** The beginning of a line. */
@@ -86,7 +88,11 @@ export class Reader {
     this.#string = undefined
     if (Array.isArray(pieces)) {
       const whole = pieces.length === 1 ? piece : Buffer.concat(pieces)
-      this.#value(whole.toString("latin1", 0, whole.length - LINE_END_BYTES))
+      const length = whole.length - LINE_END_BYTES
+      const isTaken = this.#arrays.length === 1 && this.#arrays[0]!.length === 1 &&
+        this.takeBatch?.(new Uint8Array(whole.buffer, whole.byteOffset, length)) === true
+      if (isTaken) this.#arrays.pop()
+      else this.#value(whole.toString("latin1", 0, length))
     } else this.#value(pieces)
     return piece.length
   }

@@ -42,5 +42,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     find: "write.copies === 0 ? outcome : UNKNOWN",
     replace: "UNKNOWN",
     test
+  },
+  {
+    id: "MO07",
+    title: "Lookups that share a reply get each other's results",
+    source: "analysis",
+    file: "connect/client/Connection.ts",
+    find: "told.found.forEach(",
+    replace: "told.found.toReversed().forEach(",
+    test
   }
 ]

@@ -74,17 +74,22 @@ export class Reader {
 
   /** Reads a byte string. Returns a view, not a copy. */
   bytes(): Uint8Array {
-    const length = this.number()
-    const from = this.#cursor.at
-    this.#isValid &&= length <= this.#end - from
-    if (!this.#isValid) return new Uint8Array()
-    this.#cursor.at += length
-    return this.#cursor.bytes.subarray(from, from + length)
+    const from = this.#pass()
+    return this.#cursor.bytes.subarray(from, this.#cursor.at)
   }
 
   text(): string {
-    const bytes = this.bytes()
-    return Latin1.decode(bytes, 0, bytes.length)
+    const from = this.#pass()
+    return Latin1.decode(this.#cursor.bytes, from, this.#cursor.at)
+  }
+
+  /** Moves past a byte string, and returns where it begins. */
+  #pass(): number {
+    const length = this.number()
+    const from = this.#cursor.at
+    this.#isValid &&= length <= this.#end - from
+    if (this.#isValid) this.#cursor.at += length
+    return from
   }
 
   /** Reads a list, which begins with the number of its items. */

@@ -24,6 +24,8 @@ export interface Settings extends Pick<Parts, "failFast" | "keepsRow" | "used"> 
   readonly idleMillis?: number | undefined
   /** The source of secrets. The default is derived from Effect's `Random`, and can be guessed. */
   readonly randomBytes?: ((length: number) => Uint8Array) | undefined
+  /** Runs work after the callbacks of readable sockets. A simulation may use Effect's scheduler. */
+  readonly afterIo?: Parts["afterIo"] | undefined
   readonly limits?: ClientLimits | undefined
   readonly near?: Omit<Near, "wallMillis"> | undefined
 }
@@ -63,6 +65,7 @@ export const make = (
     const connected = yield* Deferred.make<void, LinkFailure>()
     const fork = Wakeups.detach(Effect.runForkWith(yield* Effect.context<never>()))
     const sleep = Wakeups.detach(yield* FiberHandle.makeRuntime<never, never, void>())
+    const defer = (task: () => void): void => void fork(Effect.sync(task))
     const nowMillis = (): number => monotonicMillis(clock)
     let armedFor = Infinity
     const tick = Effect.sync(() => {
@@ -94,7 +97,8 @@ export const make = (
         )
         sleep(Effect.andThen(waited, tick))
       },
-      defer: (task) => void fork(Effect.sync(task)),
+      defer,
+      afterIo: settings.afterIo ?? defer,
       connected: (failure) =>
         Deferred.doneUnsafe(connected, failure === undefined ? Effect.void : Effect.fail(failure))
     })

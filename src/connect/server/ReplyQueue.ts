@@ -61,6 +61,11 @@ export class ReplyQueue {
     return this.#bytes < this.#roomBytes
   }
 
+  /** Whether `hasRoom` would still hold after a reply of this size. */
+  hasRoomAfter(bytes: number): boolean {
+    return this.#bytes + bytes < this.#roomBytes
+  }
+
   get isOverflowing(): boolean {
     return this.#bytes > this.#limitBytes
   }

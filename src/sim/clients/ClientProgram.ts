@@ -18,6 +18,7 @@ import * as LeaseKeeper from "../../access/leases/LeaseKeeper.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { NearCache } from "../../connect/client/NearCache.js"
 import * as Command from "../../contract/Command.js"
+import type { Key } from "../../contract/Key.js"
 import * as LeaseNames from "../../contract/LeaseNames.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
@@ -70,6 +71,8 @@ const endingOf = (outcome: WriteOutcome): Ending => {
 
 const QUERY = { _tag: "Fetch", keys: [Counter.KEY], purpose: "Use" } as const
 
+const MISSING = `${Counter.KEY}:missing` as Key
+
 const endingOfRead = (outcome: Outcome<Fetched>): Ending => {
   if (outcome._tag !== "Answered") return { outcome: "refused", why: JSON.stringify(outcome) }
   const { revision = 0, value } = outcome.result.found[0] ?? {}
@@ -104,7 +107,7 @@ export class ClientProgram {
     yield* Effect.all([
       ...Array.from({ length: dice.between(1, 3) }, () => repeat(this.#write, writeGapMillis)),
       repeat(this.#publisher(), 2 * writeGapMillis),
-      repeat(this.#impatient(this.#read), 300),
+      repeat(Effect.suspend(() => this.#readTogether()), 300),
       ...this.#parts.near ? [repeat(this.#impatient(this.#readNear), dice.oneOf([40, 300]))] : [],
       ...this.#parts.near && dice.chance(300) ? [repeat(this.#proveNear, 100)] : [],
       ...dice.chance(600) ? [repeat(this.#hold(keeper), 300)] : [],
@@ -137,12 +140,28 @@ export class ClientProgram {
     const { access, calls, dice } = this.#parts
     const mode = readModes[dice.below(readModes.length)]!
     const { ended } = calls.called(this.#caller, () => Counter.read, mode === "stale")
-    const cancel = access.read(QUERY, { mode, isCurrent: mode === "stale" }, (outcome) => {
+    const isCurrent = mode === "stale" && dice.chance(500)
+    const cancel = access.read(QUERY, { mode, isCurrent }, (outcome) => {
       ended(endingOfRead(outcome))
       resume(Effect.void)
     })
     return Effect.sync(() => cancel?.())
   })
+
+  /**
+   * Begins reads in one turn, so that they share a message. Those of a missing key come between
+   * them, and a read of the counter that got one of their results would show too small a sum.
+   */
+  #readTogether(): Effect.Effect<unknown> {
+    const { access, dice } = this.#parts
+    const reads = Array.from({ length: dice.oneOf([1, 1, 2, 4]) }, () =>
+      Effect.suspend(() => {
+        const mode = readModes[dice.below(readModes.length)]!
+        if (dice.chance(300)) access.read({ ...QUERY, keys: [MISSING] }, { mode }, () => {})
+        return this.#impatient(this.#read)
+      }))
+    return Effect.all(reads, { concurrency: "unbounded" })
+  }
 
   /** Gives up some reads. An answer that comes nevertheless is checked like any other. */
   #impatient(read: Effect.Effect<void>): Effect.Effect<unknown> {
