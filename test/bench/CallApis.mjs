@@ -15,6 +15,7 @@ const promise = async (place, options) => {
   return {
     cache,
     close: cache.close,
+    status: cache.status,
     calls: {
       ...cache,
       rows: (prefix) => cache.collection(library.json(), { prefix }),
@@ -56,6 +57,7 @@ const withEffect = async (place, options) => {
   const lifted = (load) => load && ((ids) => Effect.sync(() => load(ids)))
   return {
     close: () => runtime.dispose(),
+    status: () => runtime.runPromise(service.status),
     calls: {
       ...RaftCache,
       ...service,

@@ -32,7 +32,7 @@ export const fill = (redis) => redis.mset(keys(10_000).flatMap((key) => [key, TE
 
 function* ofKeys(redis, calls) {
   const key = (nth) => `k${nth % 1_000}`
-  for (const callers of [1, 50]) {
+  for (const callers of [1, 50, 500]) {
     yield row("get", callers, (nth) => redis.get(key(nth)), (nth) => calls.get(key(nth)))
     yield row(
       "set",
@@ -41,6 +41,8 @@ function* ofKeys(redis, calls) {
       (nth) => calls.set(key(nth), TEXT)
     )
   }
+  const few = (nth) => [key(nth), key(nth + 1), key(nth + 2)]
+  yield row("getMany 3", 50, (nth) => redis.mget(few(nth)), (nth) => calls.getMany(few(nth)))
   yield row("increment", 50, () => redis.incr("n"), () => calls.increment("n"))
   yield row(
     "setIfAbsent that fails",

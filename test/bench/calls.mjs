@@ -1,10 +1,12 @@
 /**
  * `npm run bench -- calls` times each feature of the typed API beside the same work with ioredis,
  * which pipelines its commands. Both use the same three nodes, so a ratio is the price of the API
- * and of its protocol, and not that of Raft. As a `client`, the API uses the same node as ioredis.
- * As a `member`, this process is the third node, so its CPU time includes that of a node.
+ * and of its protocol, and not that of Raft. At the places `leader` and `follower`, the API is a
+ * client, and both sides use that node. As a `member`, this process is the third node, so its CPU
+ * time includes that of a node, and ioredis uses the leader. The CPU time of a call is shown for
+ * this process, and for the processes of the nodes together.
  *
- *   npm run bench -- calls [--apis promise,effect] [--places client,member]
+ *   npm run bench -- calls [--apis promise,effect] [--places leader,follower,member]
  *     [--only PATTERN] [--rounds 3]
  */
 import IoRedis from "ioredis"
@@ -12,13 +14,14 @@ import { parseArgs } from "node:util"
 import { connect } from "raftcache/promise"
 import * as CallApis from "./CallApis.mjs"
 import { fill, rowsOf } from "./CallRows.mjs"
+import { processorSeconds } from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
 import { median, row } from "./Table.mjs"
 
 const { values: flags } = parseArgs({
   options: {
     apis: { type: "string", default: "promise,effect" },
-    places: { type: "string", default: "client,member" },
+    places: { type: "string", default: "leader,follower,member" },
     only: { type: "string", default: "" },
     rounds: { type: "string", default: "3" }
   }
@@ -31,55 +34,69 @@ const loopOfPeer = async (call, next) => {
   for (let nth = next(); nth !== undefined; nth = next()) await call(nth)
 }
 
-/** Calls per second, and microseconds of this process for each call. */
-const measure = async (loop, call, callers) => {
-  const [cpu, began] = [process.cpuUsage(), performance.now()]
+const microsOf = (nodes) =>
+  nodes.reduce((sum, { program }) => sum + 1e6 * processorSeconds(program), 0)
+
+/** Calls per second, and microseconds of this process and of the nodes for each call. */
+const measure = async (nodes, loop, call, callers) => {
+  const [before, cpu, began] = [microsOf(nodes), process.cpuUsage(), performance.now()]
   let count = 0
   const next = () => performance.now() - began < ROUND_MILLIS ? count++ : undefined
   await Promise.all(Array.from({ length: callers }, () => loop(call, next)))
   const { system, user } = process.cpuUsage(cpu)
-  return [1_000 * count / (performance.now() - began), (user + system) / count]
+  const rate = 1_000 * count / (performance.now() - began)
+  return [rate, (user + system) / count, (microsOf(nodes) - before) / count]
 }
 
 /** The sides take turns. The first round only warms them up. */
-const compare = async (loop, { callers, name, own, peer, prepare }) => {
+const compare = async (nodes, loop, { callers, name, own, peer, prepare }) => {
   await prepare?.()
   const rounds = []
   while (rounds.length <= Number(flags.rounds)) {
     const [theirs, ours] = [
-      await measure(loopOfPeer, peer, callers),
-      await measure(loop, own, callers)
+      await measure(nodes, loopOfPeer, peer, callers),
+      await measure(nodes, loop, own, callers)
     ]
     rounds.push([...ours, ...theirs, ours[0] / theirs[0]])
   }
   const cell = (digits, at) => median(rounds.slice(1).map((round) => round[at])).toFixed(digits)
-  console.log(row(`${name}, ${callers}`.padEnd(NAME_COLUMNS), [0, 0, 0, 0, 2].map(cell)))
+  console.log(row(`${name}, ${callers}`.padEnd(NAME_COLUMNS), [0, 1, 1, 0, 1, 1, 2].map(cell)))
+}
+
+/** A client that is given one address moves to a random node, so it may take several tries. */
+const connectTo = async (api, { id, redisPort }) => {
+  for (let tries = 0; tries < 100; tries++) {
+    const opened = await CallApis.open[api]("client", { at: `127.0.0.1:${redisPort}` })
+    if ((await opened.status()).id === id) return opened
+    await opened.close()
+  }
+  throw new Error(`no client has stayed at ${id}`)
 }
 
 const run = async (api, place) => {
   const cluster = await Raftcache.startCluster()
   const leader = await cluster.agreed()
   const [, follower] = cluster.others(leader)
-  const at = `127.0.0.1:${leader.redisPort}`
-  const asking = await connect(at)
+  const asking = await connect(`127.0.0.1:${leader.redisPort}`)
   const peers = (await asking.members()).members.map(({ address, id }) => `${id}=${address}`)
   await asking.close()
   if (place === "member") await follower.end("SIGTERM")
-  const opened = await CallApis.open[api](
-    place,
-    place === "client"
-      ? { at }
-      : { id: follower.id, peers, data: follower.folder }
-  )
-  const redis = new IoRedis(leader.redisPort, "127.0.0.1", { enableAutoPipelining: true })
+  const nodes = place === "member" ? cluster.others(follower) : cluster.nodes
+  const used = place === "follower" ? follower : leader
+  const opened = place === "member"
+    ? await CallApis.open[api](place, { id: follower.id, peers, data: follower.folder })
+    : await connectTo(api, used)
+  const redis = new IoRedis(used.redisPort, "127.0.0.1", { enableAutoPipelining: true })
   await fill(redis)
   const closers = [() => redis.disconnect(), opened.close, () => cluster.stop()]
-  const title = `${api} as a ${place}; callers`.padEnd(NAME_COLUMNS)
-  console.log(row(title, ["calls/s", "CPU µs", "ioredis", "CPU µs", "ratio"]))
+  const title = `${api}, ${place}; callers`.padEnd(NAME_COLUMNS)
+  console.log(
+    row(title, ["calls/s", "own µs", "nodes µs", "ioredis", "own µs", "nodes µs", "ratio"])
+  )
   const early = []
   for (const each of rowsOf(redis, opened, early)) {
     if (new RegExp(flags.only).test(`${each.name}, ${each.callers}`)) {
-      await compare(opened.loop, each)
+      await compare(nodes, opened.loop, each)
     }
   }
   for (const close of [...early, ...closers]) await close()
