@@ -3,8 +3,7 @@
  * that wakes it. So the code of the application would run in the middle of the node's turn, and
  * could call the cache while that is changing its own state. These waits continue afterwards.
  */
-import type { Fiber } from "effect"
-import { Deferred, Effect } from "effect"
+import { Deferred, Effect, Fiber } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 
 /**
@@ -24,17 +23,16 @@ export const callback = <A, E = never>(
     fiber: Fiber.Fiber<unknown, unknown>
   ) => Effect.Effect<void> | void
 ): Effect.Effect<A, E> =>
-  Effect.withFiber((fiber) =>
-    Effect.callback<A, E>((resume) => {
-      let isWaiting = false
-      const cancel = register(
-        (result) => isWaiting ? soon(fiber, () => resume(result)) : resume(result),
-        fiber
-      )
-      isWaiting = true
-      return cancel
-    })
-  )
+  Effect.callback<A, E>((resume) => {
+    const fiber = Fiber.getCurrent()!
+    let isWaiting = false
+    const cancel = register(
+      (result) => isWaiting ? soon(fiber, () => resume(result)) : resume(result),
+      fiber
+    )
+    isWaiting = true
+    return cancel
+  })
 
 /** Leaves the call that has woken this fiber. */
 export const leave: Effect.Effect<void> = Effect.withFiber((fiber) =>

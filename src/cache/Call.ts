@@ -135,7 +135,7 @@ export const run = <A, E extends Traces.Tagged>(
     if (direct !== undefined) return Effect.fromResult(finish(direct))
     const sent = send(requests, request, mode.success)
     return Effect.flatMap(
-      Traces.traced(() => request.name(), sent),
+      Traces.isWatched(fiber) ? Traces.traced(() => request.name(), sent) : sent,
       (reply) => Effect.fromResult(finish(reply))
     )
   })

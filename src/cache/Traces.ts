@@ -2,7 +2,7 @@
  * Shows the requests of the typed API on a tracing channel of Node.js, and as spans of the calling
  * effect (docs/monitoring.md). A request is known by the name of its command, and nothing else.
  */
-import type { Context, Tracer } from "effect"
+import type { Context, Fiber, Tracer } from "effect"
 import { Cause, Clock, Effect, Exit, Option, References } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
@@ -72,14 +72,18 @@ const failureOf = (cause: Cause.Cause<Tagged>): Tracing.Failure =>
       (Cause.hasInterruptsOnly(cause) ? "Interrupted" : "Defect")
   )
 
-/** Traces a request. Calls `nameOf` only if someone listens, or the caller has a trace. */
+/** Whether someone listens, or the caller has a trace. */
+export const isWatched = (fiber: Fiber.Fiber<unknown, unknown>): boolean =>
+  fiber.cache.span !== undefined || channel.hasSubscribers
+
+/** Traces a request. Calls `nameOf` only if the request `isWatched`. */
 export const traced = <A, E extends Tagged, R>(
   nameOf: () => string,
   request: Effect.Effect<A, E, R>
 ): Effect.Effect<A, E, R> =>
   Effect.withFiber((fiber) => {
+    if (!isWatched(fiber)) return request
     const hasTrace = fiber.cache.span !== undefined
-    if (!hasTrace && !channel.hasSubscribers) return request
     const command = nameOf()
     const begin = Effect.map(
       hasTrace ? Effect.makeSpan(command, Tracing.spanOptions(command)) : Effect.undefined,

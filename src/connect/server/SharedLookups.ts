@@ -65,8 +65,9 @@ export const serve = (
   }
   const look = ({ query, serveAlone, settle }: Lookup, nowMillis: number | undefined): void => {
     const refusal = Authorization.toRead(rights(), query)
-    const value = refusal ??
-      StoreReads.attempt(store.overdue, mode, nowMillis, () => Queries.fetch(store, query))
+    // The values are encoded before the node applies another entry.
+    const fetch = (): Fetched => Queries.fetch(store, query, undefined, Queries.borrow)
+    const value = refusal ?? StoreReads.attempt(store.overdue, mode, nowMillis, fetch)
     if (typeof value !== "object") {
       reply()
       return value === StoreReads.NEEDS_TIME ? serveAlone() : settle(Protocol.rejected(value))
