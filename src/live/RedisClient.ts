@@ -191,7 +191,7 @@ export interface Options {
   readonly stringLimitBytes?: number
   /** Sees each value first. Returns true if it is a message of the server, and not a reply. */
   readonly takePush?: ((value: RespValue.Value) => boolean) | undefined
-  /** See `RespValue.Reader.takeBatch`. */
+  /** Sees each array of one string first, as bytes. See `RespValue.Reader.takeBatch`. */
   readonly takeBatch?: ((bytes: Uint8Array) => boolean) | undefined
   /** Called after each piece of bytes that has arrived. */
   readonly onBytes?: (() => void) | undefined

@@ -45,7 +45,10 @@ interface OpenString {
 export class Reader {
   /** How many more bytes of strings are kept. */
   roomBytes = Infinity
-  /** Is offered each array of one string first, as bytes that it may keep. True if it takes it. */
+  /**
+   * Is offered the string of each array of one string, as bytes that it may keep. If it returns
+   * true, the array is not passed on as a reply.
+   */
   takeBatch: ((bytes: Uint8Array) => boolean) | undefined
   readonly #received: (reply: Value) => void
   readonly #stringLimitBytes: number

@@ -55,27 +55,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "this.#seen = 0"
   ),
   own(
-    "E60",
-    "A lookup shares the message of a stale one, and takes its mode",
-    "connect/client/SharedLookups.ts",
-    "this.#open?.mode !== mode || this.#open.purpose",
-    "this.#open?.purpose"
-  ),
-  own(
-    "E61",
-    "A node serves shared lookups although the client has seen a later state",
-    "connect/server/ClientConnection.ts",
-    "const { mode } = this.#freshness(wanted, seen)",
-    "const { mode } = wanted"
-  ),
-  own(
-    "E62",
-    "Shared lookups that were put off are answered under the ids of the first ones",
-    "connect/server/SharedLookups.ts",
-    "replies.add(id + next - found.length,",
-    "replies.add(id,"
-  ),
-  own(
     "E08",
     "A client waits for ever for a node that is silent",
     "connect/client/Connection.ts",

@@ -34,6 +34,7 @@ import { mutants as regressions } from "./RegressionMutants.js"
 import { mutants as rejoining } from "./RejoiningMutants.js"
 import { mutants as replication } from "./ReplicationMutants.js"
 import { mutants as restores } from "./RestoreMutants.js"
+import { mutants as sharedLookups } from "./SharedLookupMutants.js"
 import { mutants as slips } from "./SlipMutants.js"
 import { mutants as slowWrites } from "./SlowWriteMutants.js"
 import { mutants as snapshots } from "./SnapshotsMutants.js"
@@ -53,6 +54,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...votes,
   ...givingWay,
   ...slips,
+  ...sharedLookups,
   ...replication,
   ...durability,
   ...reads,

@@ -37,7 +37,17 @@ const upgrade = async (context: TestContext): Promise<void> => {
       load: () => ++loads,
       tags: () => ["all"]
     })
-    return { get: () => getMany([1, 2]), invalidate: () => cache.invalidateTags(["all"]) }
+    await cache.setMany([["plain:a", "A"], ["plain:b", "B"]])
+    // Only a new client shares lookups and asks for dry runs, and only with a new node.
+    const callTogether = async () => [
+      ...await Promise.all(["a", "missing", "b"].map((name) => cache.get(`plain:${name}`))),
+      await cache.setIfAbsent("plain:a", "other")
+    ]
+    return {
+      get: () => getMany([1, 2]),
+      invalidate: () => cache.invalidateTags(["all"]),
+      callTogether
+    }
   }
   const users = await Promise.all([connect, old.connect].map(clientOf))
 
@@ -54,6 +64,7 @@ const upgrade = async (context: TestContext): Promise<void> => {
     // Each version gets what the other has stored, until the other invalidates it.
     let stored = before
     for (const [one, other] of [users, users.toReversed()]) {
+      assert.deepStrictEqual(await one!.callTogether(), ["A", undefined, "B", false])
       assert.deepStrictEqual(await other!.get(), stored)
       await one!.invalidate()
       const loaded = await other!.get()

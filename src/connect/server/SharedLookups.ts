@@ -1,7 +1,7 @@
 /**
  * Answers the lookups of one `Lookups` message (Protocol.ts), which wait for the node together.
- * Each gets the answer that it would get alone, at the same moment. So a lookup that is denied,
- * too long or overdue neither fails another one, nor delays it until a later write is applied.
+ * Each gets the answer that it would get alone. A lookup that is denied, long or overdue neither
+ * fails another one, nor delays a short one until a later write is applied.
  */
 import type { Fetch, Fetched } from "../../access/Access.js"
 import * as Queries from "../../access/node/Queries.js"
@@ -32,6 +32,9 @@ interface Link {
   readonly rights: () => Rights
 }
 
+/** Values up to this size are not put off for the long ones before them. */
+const SHORT_BYTES = 4 * 1024
+
 export const REPLY_TOO_LONG = Protocol.rejected(
   tooLarge("reply is longer", `${Protocol.REPLY_LIMIT_BYTES} bytes. Read less at once`)
 )
@@ -39,60 +42,56 @@ export const REPLY_TOO_LONG = Protocol.rejected(
 export const sizeOf = (found: Fetched["found"]): number =>
   found.reduce((sum, each) => sum + (each?.value.length ?? 0), 0)
 
-const keysOf = (lookups: ReadonlyArray<Lookup>): ReadonlyArray<Key> => {
-  const all: Array<Key> = []
-  for (const { query } of lookups) for (const key of query.keys) all.push(key)
-  return all
-}
-
-/** `id` is that of the first lookup. */
-export const serve = (
-  { read, replies, rights, store }: Link,
+/** Answers the lookups now that the node has granted them. `id` is that of the first one. */
+const answer = (
+  { replies, rights, store }: Link,
   id: number,
   lookups: ReadonlyArray<Lookup>,
-  mode: ReadMode
+  mode: ReadMode,
+  nowMillis: number | undefined
 ): void => {
-  let next = 0
-  /** The results of the lookups before `next` that have no reply yet, and their size. */
+  /** The results that have no reply yet, and the size of their values. */
   let found: Array<Fetched["found"]> = []
   let bytes = 0
   let timeMillis = 0
-  const reply = (): void => {
-    if (found.length === 0) return
-    replies.add(id + next - found.length, { _tag: "Found", found, timeMillis })
+  const replyBefore = (end: number): void => {
+    if (found.length > 0) replies.add(id + end - found.length, { _tag: "Found", found, timeMillis })
     found = []
     bytes = 0
   }
-  const look = ({ query, serveAlone, settle }: Lookup, nowMillis: number | undefined): void => {
+  lookups.forEach(({ query, serveAlone, settle }, at) => {
     const refusal = Authorization.toRead(rights(), query)
     // The values are encoded before the node applies another entry.
     const fetch = (): Fetched => Queries.fetch(store, query, undefined, Queries.borrow)
     const value = refusal ?? StoreReads.attempt(store.overdue, mode, nowMillis, fetch)
-    if (typeof value !== "object") {
-      reply()
-      return value === StoreReads.NEEDS_TIME ? serveAlone() : settle(Protocol.rejected(value))
+    const size = typeof value === "object" ? sizeOf(value.found) : 0
+    const hasRoom = size <= SHORT_BYTES || replies.hasRoomAfter(bytes)
+    if (typeof value !== "object" || size > Protocol.REPLY_LIMIT_BYTES || !hasRoom) {
+      replyBefore(at)
+      if (refusal !== undefined) return settle(Protocol.rejected(refusal))
+      return size > Protocol.REPLY_LIMIT_BYTES ? settle(REPLY_TOO_LONG) : serveAlone()
     }
     Queries.count(store, query, value)
-    const size = sizeOf(value.found)
-    if (size > Protocol.REPLY_LIMIT_BYTES) {
-      reply()
-      return settle(REPLY_TOO_LONG)
-    }
     found.push(value.found)
     bytes += size
     timeMillis = value.timeMillis
     settle({ _tag: "Result", result: { _tag: "Fetch", value } }, true)
-  }
-  const granted = (outcome: ReadOutcome): void => {
-    if (outcome._tag === "Refused") {
-      return lookups.slice(next).forEach(({ settle }) => settle(outcome))
-    }
-    for (; next < lookups.length && replies.hasRoomAfter(bytes); next++) {
-      look(lookups[next]!, outcome.nowMillis)
-    }
-    reply()
-    // The store never returns to an older state, so the others need no further confirmation.
-    if (next < lookups.length) read(granted, "stale", keysOf(lookups.slice(next)))
-  }
-  read(granted, mode, keysOf(lookups))
+  })
+  replyBefore(lookups.length)
+}
+
+/** `id` is that of the first lookup. */
+export const serve = (
+  link: Link,
+  id: number,
+  lookups: ReadonlyArray<Lookup>,
+  mode: ReadMode
+): void => {
+  const keys: Array<Key> = []
+  for (const { query } of lookups) for (const key of query.keys) keys.push(key)
+  const granted = (outcome: ReadOutcome): void =>
+    outcome._tag === "Refused"
+      ? lookups.forEach(({ settle }) => settle(outcome))
+      : answer(link, id, lookups, mode, outcome.nowMillis)
+  link.read(granted, mode, keys)
 }

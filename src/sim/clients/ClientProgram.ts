@@ -22,6 +22,7 @@ import type { Key } from "../../contract/Key.js"
 import * as LeaseNames from "../../contract/LeaseNames.js"
 import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
+import type { ReadMode } from "../../node/Node.js"
 import { readModes } from "../../service/RequestRules.js"
 import type { Dice } from "../engine/Dice.js"
 import type { LeaseOracle } from "../oracles/LeaseOracle.js"
@@ -136,17 +137,18 @@ export class ClientProgram {
     })
   }
 
-  readonly #read: Effect.Effect<void> = Effect.callback((resume) => {
-    const { access, calls, dice } = this.#parts
-    const mode = readModes[dice.below(readModes.length)]!
-    const { ended } = calls.called(this.#caller, () => Counter.read, mode === "stale")
-    const isCurrent = mode === "stale" && dice.chance(500)
-    const cancel = access.read(QUERY, { mode, isCurrent }, (outcome) => {
-      ended(endingOfRead(outcome))
-      resume(Effect.void)
+  #read(mode: ReadMode): Effect.Effect<void> {
+    return Effect.callback((resume) => {
+      const { access, calls, dice } = this.#parts
+      const { ended } = calls.called(this.#caller, () => Counter.read, mode === "stale")
+      const isCurrent = mode === "stale" && dice.chance(500)
+      const cancel = access.read(QUERY, { mode, isCurrent }, (outcome) => {
+        ended(endingOfRead(outcome))
+        resume(Effect.void)
+      })
+      return Effect.sync(() => cancel?.())
     })
-    return Effect.sync(() => cancel?.())
-  })
+  }
 
   /**
    * Begins reads in one turn, so that they share a message. Those of a missing key come between
@@ -154,12 +156,14 @@ export class ClientProgram {
    */
   #readTogether(): Effect.Effect<unknown> {
     const { access, dice } = this.#parts
-    const reads = Array.from({ length: dice.oneOf([1, 1, 2, 4]) }, () =>
-      Effect.suspend(() => {
-        const mode = readModes[dice.below(readModes.length)]!
-        if (dice.chance(300)) access.read({ ...QUERY, keys: [MISSING] }, { mode }, () => {})
-        return this.#impatient(this.#read)
-      }))
+    const draw = (): ReadMode => readModes[dice.below(readModes.length)]!
+    let mode = draw()
+    const read = Effect.suspend(() => {
+      if (dice.chance(300)) access.read({ ...QUERY, keys: [MISSING] }, { mode }, () => {})
+      if (dice.chance(400)) mode = draw()
+      return this.#impatient(this.#read(mode))
+    })
+    const reads = Effect.replicate(read, dice.oneOf([1, 1, 2, 4]))
     return Effect.all(reads, { concurrency: "unbounded" })
   }
 
