@@ -13,6 +13,8 @@ const LIFETIME = Symbol("lifetime")
 
 export type Changed = ReadonlySet<string | typeof LIFETIME>
 
+export const UNCHANGED: Changed = new Set()
+
 export const cookieOf = ({ cookie }: Fields): Cookie => cookie as Cookie | undefined ?? {}
 
 const own = (fields: Fields, name: string): unknown =>
@@ -49,7 +51,7 @@ export class Baseline {
   }
 
   confirm(): void {
-    this.#changed = new Set()
+    this.#changed = UNCHANGED
   }
 
   toJSON(): undefined {}

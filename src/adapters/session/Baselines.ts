@@ -1,0 +1,37 @@
+/**
+ * Remembers the baseline of each session object. It is a private field of the object, because an
+ * entry in a `WeakMap` slows each garbage collection, by a fifth of the cost of reading a session.
+ */
+import type { Baseline } from "./Changes.js"
+
+export interface Baselines {
+  readonly get: (session: object) => Baseline | undefined
+  readonly set: (session: object, baseline: Baseline) => void
+}
+
+/** A subclass adds its fields to the object that this constructor returns. */
+// oxlint-disable-next-line no-extraneous-class
+class Extension {
+  constructor(target: object) {
+    return target
+  }
+}
+
+/** Each result has a field of its own, so a session that one store has loaded is new to another. */
+export const make = (): Baselines => {
+  // A proposal for JavaScript forbids new private fields on objects that are not extensible.
+  const frozen = new WeakMap<object, Baseline>()
+  class Field extends Extension {
+    #baseline: Baseline | undefined
+
+    static readonly baselines: Baselines = {
+      get: (session) => #baseline in session ? session.#baseline : frozen.get(session),
+      set: (session, baseline) => {
+        if (#baseline in session) session.#baseline = baseline
+        else if (Object.isExtensible(session)) new Field(session).#baseline = baseline
+        else frozen.set(session, baseline)
+      }
+    }
+  }
+  return Field.baselines
+}
