@@ -7,6 +7,7 @@
 import { Exit } from "effect"
 import type { Call } from "../access/loading/Ports.js"
 import type { Track } from "../api/Stores.js"
+import { Chain } from "../base/Chain.js"
 import * as CacheError from "../cache/CacheError.js"
 import { MARGIN_MILLIS } from "../cache/Closing.js"
 import type { Requests } from "../cache/Requests.js"
@@ -26,7 +27,7 @@ export class PendingCalls {
   readonly #running = new WeakSet<object>()
   /** The tokens of the leases whose work the caller belongs to. */
   readonly #holding = new AsyncContext.AsyncLocalStorage<ReadonlyArray<number>>()
-  readonly #operations = new Set<Promise<unknown>>()
+  readonly #operations = new Chain<Promise<unknown>>()
   /** Resolves when `close` waits at most for the work that has called it. */
   readonly #othersEnded = Promise.withResolvers<void>()
   #awaitsLoads = true
@@ -79,8 +80,8 @@ export class PendingCalls {
   }
 
   readonly track: Track = (operation) => {
-    const end = (): void => void this.#operations.delete(operation)
-    this.#operations.add(operation)
+    const link = this.#operations.add(operation)
+    const end = (): void => link.remove()
     operation.then(end, end)
     return operation
   }
@@ -155,7 +156,7 @@ export class PendingCalls {
       intake.finish(Exit.void)
       for (const each of [leaseWork.waitForOthers, leaseWork.wait]) each.onEnd(() => this.#review())
       // Libraries such as Keyv pass a call on some microtasks after the program has made it.
-      loading.turns.first(() => void Promise.allSettled(this.#operations).then(drain))
+      loading.turns.first(() => void Promise.allSettled(this.#operations.toArray()).then(drain))
     }).finally(() => this.#isClosing = false)
   }
 

@@ -1,8 +1,9 @@
 /** What the loading caches of one process share, as long as its node or client lives. */
 import type { Scope } from "effect"
 import { Clock, Duration, Effect, FiberSet } from "effect"
+import { Chain } from "../../base/Chain.js"
 import type { AfterIo } from "../../base/ReadSlices.js"
-import { monotonicMillis } from "../../service/MonotonicTime.js"
+import { cachedMonotonic, monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Cancel } from "../Access.js"
 import * as Wakeups from "../Wakeups.js"
 import { Alarms } from "./Alarms.js"
@@ -27,7 +28,7 @@ export interface Process {
   /** The keys whose miss has not waited for a slow claim. */
   readonly unstored: RecentKeys
   /** Are called when the process closes its node or client. */
-  readonly closers: Set<() => void>
+  readonly closers: Chain<() => void>
   readonly isClosed: () => boolean
   /** Whether no call waits and no load runs. */
   readonly isIdle: () => boolean
@@ -59,25 +60,25 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
       send,
       fork: (work) => fork(Effect.provideService(work, Clock.Clock, clock))
     })
-    const closers = new Set<() => void>()
+    const closers = new Chain<() => void>()
     let isClosed = false
     yield* Effect.addFinalizer(() =>
       Effect.sync(() => {
         isClosed = true
         unsent.close()
-        for (const close of closers) close()
+        closers.drain((close) => close())
       })
     )
     return {
       afterIo,
       outages: yield* Outages.make(parts),
       refreshes: new Refreshes(),
-      turns: new Turns({ afterIo, ...timerOf(clock) }),
+      turns: new Turns({ afterIo, ...timerOf(clock), nowMillis: cachedMonotonic(clock) }),
       unsent,
       unstored: new RecentKeys(timerOf(clock).nowMillis, REPEATED_MILLIS, REPEATED_KEYS),
       closers,
       isClosed: () => isClosed,
-      isIdle: () => closers.size === 0,
+      isIdle: () => closers.oldest === undefined,
       fibers,
       alarmsOn: (own) => new Alarms(timerOf(own))
     }

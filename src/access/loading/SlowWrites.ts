@@ -2,13 +2,14 @@
  * Notices that the cluster answers the claims and fills of this process, but slowly. Writes count
  * from when they are sent, so a burst that queues in this process is not held against the cluster.
  */
+import { Chain } from "../../base/Chain.js"
 import type { Cancel } from "../Access.js"
 
 export class SlowWrites {
   readonly #limitTicks: number
   /** Both are ordered by the tick at which their items began. */
   readonly #writes = new Set<{ readonly at: number }>()
-  readonly #waits = new Map<() => void, number>()
+  readonly #waits = new Chain<{ readonly onSlow: () => void; at: number }>()
   #now = 0
   #lastTicks = 0
 
@@ -33,19 +34,17 @@ export class SlowWrites {
 
   /** While writes are slow, calls `onSlow` each time that the wait has lasted the limit. */
   watch(onSlow: () => void): Cancel {
-    this.#waits.set(onSlow, this.#now)
-    return () => void this.#waits.delete(onSlow)
+    const wait = this.#waits.add({ onSlow, at: this.#now })
+    return () => wait.remove()
   }
 
   tick(): void {
     this.#now++
     const [oldest] = this.#writes
     if (this.#lastTicks <= this.#limitTicks && !(oldest && this.#isOld(oldest.at))) return
-    for (const [onSlow, at] of this.#waits) {
-      if (!this.#isOld(at)) return
-      this.#waits.delete(onSlow)
-      this.#waits.set(onSlow, this.#now)
-      onSlow()
+    for (let wait; (wait = this.#waits.oldest) && this.#isOld(wait.item.at);) {
+      this.#waits.moveToEnd(wait).item.at = this.#now
+      wait.item.onSlow()
     }
   }
 

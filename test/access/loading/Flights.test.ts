@@ -3,6 +3,7 @@ import { Flights } from "../../../src/access/loading/Flights.js"
 import type { Seen } from "../../../src/access/loading/Lookups.js"
 import { Refreshes } from "../../../src/access/loading/Refreshes.js"
 import { Revalidations, WAITING_KEYS } from "../../../src/access/loading/Revalidations.js"
+import { Chain } from "../../../src/base/Chain.js"
 import type { Key } from "../../../src/contract/Key.js"
 
 const KEY = "p:1" as Key
@@ -15,7 +16,7 @@ it("a caller that arrives after a lookup was sent does not get its result", () =
   const flights = new Flights(
     {
       turns,
-      closers: new Set(),
+      closers: new Chain(),
       refreshes: new Refreshes(),
       unsent: {},
       writeRefusal: () => undefined,
