@@ -173,7 +173,7 @@ export const encodeEffect = Effect.fnUntracedEager(
     const text = yield* Effect.fromResult(stringify(data))
     const read = yield* orRefuse(decode(JSON.parse(text)))
     const readData = yield* orRefuse(encode(read))
-    const loss = lossOf(data, readData)
+    const loss = isPlain(data) ? undefined : lossOf(data, readData)
     if (loss !== undefined) return yield* refusal(loss)
     const normalized = yield* Effect.fromResult(stringify(readData))
     if (normalized === text) return { text, value: read }
