@@ -139,6 +139,55 @@ it("a save is one request, also after a touch, and those that wait for it are on
   expect(Object.keys(await load("a"))).toHaveLength(100)
 })
 
+/** A store whose reads reach the cache only after `release`. */
+const withSlowReads = () => {
+  const { promise: released, resolve: release } = Promise.withResolvers<void>()
+  const get: typeof cache.get = (key, options) =>
+    key === "sess:a" ? released.then(() => cache.get(key, options)) : cache.get(key, options)
+  return { own: new SessionStore({ ...cache, get } as typeof cache), release }
+}
+
+it("a slow read neither delays the save of its session, nor sees it", async () => {
+  await store.set("a", { step: 0 })
+  const get = vi.fn<typeof cache.get>(cache.get)
+  const own = new SessionStore({ ...cache, get } as typeof cache)
+  const session = (await own.get<object>("a"))!
+  get.mockReturnValueOnce(new Promise(() => {}))
+  const read = own.get("a")
+  await own.set("a", Object.assign(session, { step: 1 }))
+  expect([await read, await load("a")]).toEqual([{ step: 0 }, { step: 1 }])
+})
+
+it.each(["destroy", "set"])("a slow read does not see a later %s", async (method) => {
+  await store.set("a", { step: 0 })
+  const { own, release } = withSlowReads()
+  const read = own.get("a")
+  // Meanwhile the store renews its table of the sessions that have calls.
+  for (let count = 0; count < 1_000; count++) await own.get("other")
+  const written = method === "set" ? own.set("a", { step: 1 }) : own.destroy("a")
+  await own.set("other", {})
+  release()
+  expect([await read, await written]).toEqual([{ step: 0 }, undefined])
+})
+
+it("a session that one store has loaded is new to another store", async () => {
+  await store.set("a", { user: "ann" })
+  const [session, other] = [await load("a"), new SessionStore(cache, { prefix: "other:" })]
+  await other.set("a", session)
+  await store.destroy("a")
+  await store.set("a", session)
+  expect([await other.get("a"), await store.get("a")]).toEqual([{ user: "ann" }, null])
+  expect(Reflect.ownKeys(session)).toEqual(["user"])
+})
+
+it("a second save does not bring back a frozen session that was destroyed", async () => {
+  const session = Object.freeze({ user: "ann" })
+  await store.set("a", session)
+  await store.destroy("a")
+  await store.set("a", session)
+  expect(await store.get("a")).toBeNull()
+})
+
 it("a save that is refused fails no other call, and the next save has its changes", async () => {
   await store.set("a", {})
   const [first, long, last] = [await load("a"), await load("a"), await load("a")]

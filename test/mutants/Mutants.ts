@@ -6,6 +6,7 @@ import { mutants as ahead } from "./AheadMutants.js"
 import { mutants as background } from "./BackgroundMutants.js"
 import { mutants as catchUp } from "./CatchUpMutants.js"
 import { mutants as changes } from "./ChangesMutants.js"
+import { mutants as cheapHits } from "./CheapHitMutants.js"
 import { mutants as cheapReads } from "./CheapReadMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
@@ -68,6 +69,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...clients,
   ...fleet,
   ...cheapReads,
+  ...cheapHits,
   ...dryRuns,
   ...model,
   ...slowWrites,

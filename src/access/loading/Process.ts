@@ -3,7 +3,7 @@ import type { Scope } from "effect"
 import { Clock, Duration, Effect, FiberSet } from "effect"
 import { Chain } from "../../base/Chain.js"
 import type { AfterIo } from "../../base/ReadSlices.js"
-import { cachedMonotonic, monotonicMillis } from "../../service/MonotonicTime.js"
+import { monotonicMillis } from "../../service/MonotonicTime.js"
 import type { Cancel } from "../Access.js"
 import * as Wakeups from "../Wakeups.js"
 import { Alarms } from "./Alarms.js"
@@ -73,7 +73,7 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
       afterIo,
       outages: yield* Outages.make(parts),
       refreshes: new Refreshes(),
-      turns: new Turns({ afterIo, ...timerOf(clock), nowMillis: cachedMonotonic(clock) }),
+      turns: new Turns({ afterIo, ...timerOf(clock) }),
       unsent,
       unstored: new RecentKeys(timerOf(clock).nowMillis, REPEATED_MILLIS, REPEATED_KEYS),
       closers,

@@ -1,6 +1,6 @@
 /**
- * Remembers the baseline of each session object. It is a private field of the object, because an
- * entry in a `WeakMap` slows each garbage collection, by a fifth of the cost of reading a session.
+ * Remembers the baseline of each session object. It is a private field of the object, because
+ * short-lived entries of a `WeakMap` slow each garbage collection.
  */
 import type { Baseline } from "./Changes.js"
 
