@@ -130,6 +130,15 @@ const ownGlobals = {
     }))
 }
 
+const builtin = (path) => `process.getBuiltinModule("${path}")`
+
+/**
+ * Loading `node:tls` makes Node.js parse its root certificates, which takes a fifth of the CPU time
+ * of importing the client. The proxy is a prototype, because esbuild copies only own properties.
+ */
+const lazily = (path) =>
+  `Object.create(new Proxy({}, { get: (_, name) => ${builtin(path)}[name] }))`
+
 /**
  * Gets the modules of Node.js without `require`, which an application that is bundled as an ES
  * module does not have.
@@ -145,7 +154,7 @@ const builtinModules = {
         ? { path, external: true }
         : { path, namespace })
     onLoad({ filter: /./, namespace }, ({ path }) => ({
-      contents: `module.exports = process.getBuiltinModule("${path}")`
+      contents: `module.exports = ${path === "node:tls" ? lazily(path) : builtin(path)}`
     }))
   }
 }

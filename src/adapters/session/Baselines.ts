@@ -10,12 +10,9 @@ export interface Baselines {
 }
 
 /** A subclass adds its fields to the object that this constructor returns. */
-// oxlint-disable-next-line no-extraneous-class
-class Extension {
-  constructor(target: object) {
-    return target
-  }
-}
+const Extension = function(target: object): object {
+  return target
+} as unknown as new(target: object) => object
 
 /** Each result has a field of its own, so a session that one store has loaded is new to another. */
 export const make = (): Baselines => {
