@@ -40,8 +40,8 @@ const replyLimitOf = ({ isAsked, store }: Entry): number =>
 const applyCommand = (entry: Entry, command: Command.Command | undefined): Steps.Steps | void => {
   const { store, writer } = entry
   // Other entries change more than keys, and a kill acts by being in the log.
-  if (guardOf(store) !== undefined && (command?._tag !== "Call" || isKill(command.words))) {
-    needsLog()
+  if (guardOf(store) !== undefined && command?._tag !== "Transaction") {
+    if (command?._tag !== "Call" || isKill(command.words)) needsLog()
   }
   if (
     (command?._tag === "Call" || command?._tag === "Transaction") && command.settings !== undefined

@@ -20,6 +20,7 @@ import * as Growth from "./commands/Growth.js"
 import * as Selection from "./commands/Selection.js"
 import type { Entry } from "./Request.js"
 import { find, findWellFormed, needsMemory, run } from "./Request.js"
+import { guardOf, needsLog } from "./store/Guard.js"
 import { ScriptTable } from "./store/ScriptTable.js"
 
 const discarded = (error: string): string =>
@@ -32,6 +33,8 @@ export function* transact(entry: Entry, transaction: Transaction): Steps.Steps {
   const hasChanged = ({ database = 0, key, revision }: Watched): boolean =>
     store.database(database).revision(key) !== revision
   if (transaction.watched.some(hasChanged)) return writer.nilArray()
+  // Only a transaction whose condition fails ends in a dry run (DryRun.ts).
+  if (guardOf(store) !== undefined) needsLog()
   if (refusal !== undefined) return writer.error(discarded(refusal))
   if (!mayExceed) return void (yield* runAll(entry, transaction, false))
   const scripts = hasScripts ? store.scripts.parts() : undefined

@@ -127,7 +127,8 @@ const conclude = (entry: Entry, row: Row, command: Command.Command | undefined):
   writer.encoded(given)
 }
 
-const watchedRevision = (store: Store, command: Command.Command | undefined): number => {
+/** `Outcome.Applied.revision` of a command that has replied with a nil array. */
+export const watchedRevision = (store: Store, command: Command.Command | undefined): number => {
   if (command?._tag === "Guarded") return watchedRevision(store, Command.decode(command.command))
   const first = command?._tag === "Transaction" ? command.watched[0] : undefined
   return first === undefined ? 0 : store.revision(first.key)
