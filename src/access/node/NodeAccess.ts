@@ -19,6 +19,8 @@ import * as StoreReads from "./StoreReads.js"
 
 export type Source = Feeds.Source
 
+type Reader = Pick<Source, "read">
+
 /** A long reply is written in turns of this many steps, between which other requests pass. */
 const STEPS_AT_ONCE = 4
 
@@ -86,7 +88,7 @@ export const fetchNow = (
 }
 
 /** Between two turns the node does its other work: that is what a stale read waits for. */
-export const finish = (node: Source, steps: Steps | void, done: () => void): void => {
+export const finish = (node: Reader, steps: Steps | void, done: () => void): void => {
   for (let count = 0; count < STEPS_AT_ONCE; count++) {
     if (steps?.next().done !== false) return done()
   }
@@ -95,7 +97,7 @@ export const finish = (node: Source, steps: Steps | void, done: () => void): voi
 
 /** With `visibleKeys`, commands such as SCAN leave out all other keys. */
 export const readCommand =
-  (node: Source, store: Store, visibleKeys?: Matcher): Access["readCommand"] =>
+  (node: Reader, store: Store, visibleKeys?: Matcher): Access["readCommand"] =>
   ({ draw, mode, words }, reply, answer) => {
     const command = CommandTable.find(words)!
     const keys = namesAllKeys(command, words)

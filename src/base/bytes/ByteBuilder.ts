@@ -12,9 +12,14 @@ const CHUNK_BYTES = 16 * 1024
 /** Maximum length of a piece that is copied when it is added. Only `join` copies longer ones. */
 const COPIED_BYTES = 4 * 1024
 
+const NO_CHUNK = new Uint8Array(0)
+
+/** The chunk that was last given back by `clear`. A new one costs more than a short reply. */
+let spare: Uint8Array | undefined
+
 export class ByteBuilder {
   #pieces: Array<Uint8Array> = []
-  #chunk: Uint8Array = new Uint8Array(CHUNK_BYTES)
+  #chunk: Uint8Array = NO_CHUNK
   /** The range of the bytes in `#chunk` that were added, but are not in `#pieces` yet. */
   #from = 0
   #end = 0
@@ -62,6 +67,8 @@ export class ByteBuilder {
 
   clear(): void {
     if (this.#pieces.length > 0) this.#pieces = []
+    if (this.#chunk !== NO_CHUNK) spare = this.#chunk
+    this.#chunk = NO_CHUNK
     this.#from = 0
     this.#end = 0
     this.#lengthBytes = 0
@@ -74,9 +81,10 @@ export class ByteBuilder {
 
   /** Reserves room in the chunk, for at most `COPIED_BYTES`, and returns its position. */
   #claim(lengthBytes: number): number {
-    if (this.#end + lengthBytes > CHUNK_BYTES) {
+    if (this.#end + lengthBytes > this.#chunk.length) {
       this.#endPiece()
-      this.#chunk = new Uint8Array(CHUNK_BYTES)
+      this.#chunk = spare ?? new Uint8Array(CHUNK_BYTES)
+      spare = undefined
       this.#from = 0
       this.#end = 0
     }

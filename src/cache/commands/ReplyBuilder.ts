@@ -7,6 +7,11 @@ import { textOf } from "../KeyRequests.js"
 
 type Built = Data.Reply<boolean>
 
+const isAscii = (text: string): boolean => {
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) >= 0x80) return false
+  return true
+}
+
 export class ReplyBuilder implements Reply {
   result: Built = null
   /** The first error in the reply, at any depth. */
@@ -30,7 +35,8 @@ export class ReplyBuilder implements Reply {
   }
 
   text(value: string): void {
-    this.bulk(Latin1.encode(value))
+    if (!this.#keepsBytes && isAscii(value)) this.#add(value)
+    else this.bulk(Latin1.encode(value))
   }
 
   readonly simple = this.text

@@ -15,7 +15,7 @@ export const INTEGER = 2
 /** The payload is the value. */
 export const BULK = 3
 /** The payload is a text that begins with an error code, such as "ERR". */
-const ERROR = 4
+export const ERROR = 4
 /** The payload is a text. */
 const SIMPLE = 5
 /** The payload is a number in decimal. */
@@ -179,13 +179,20 @@ export const beginItem = (kind: number, at: number, reply: Reply): void => {
   else if (kind === KEYED) reply.keyedPair()
 }
 
+/** An item up to this length is cheaper as a string than as a view. */
+const TEXT_BYTES = 24
+
 const writeListTo = (encoded: Uint8Array, reply: Reply): void => {
-  const items = readItems(encoded)
-  begin(encoded[0]!, items.length, reply)
-  for (const [at, item] of items.entries()) {
-    beginItem(encoded[0]!, at, reply)
-    writeTo(item, reply)
-  }
+  const cursor: VarInt.Cursor = { bytes: encoded, at: 1 }
+  begin(encoded[0]!, VarInt.read({ ...cursor }) ?? 0, reply)
+  let at = 0
+  forEachItem(cursor, (from) => {
+    beginItem(encoded[0]!, at++, reply)
+    if (encoded[from] !== BULK || cursor.at > encoded.length) {
+      writeTo(encoded.subarray(from, cursor.at), reply)
+    } else if (cursor.at - from > TEXT_BYTES) reply.bulk(encoded.subarray(from + 1, cursor.at))
+    else reply.text(Latin1.decode(encoded, from + 1, cursor.at))
+  })
 }
 
 /** The items of a list, as encoded replies; undefined if `encoded` is not a list. */
