@@ -3,7 +3,9 @@
  * them only from feature level `Levels.CLIENTS` on. The numbers of their kinds, such as `OPEN`,
  * must never get another meaning.
  */
+import * as Fields from "../base/bytes/Fields.js"
 import * as Layout from "../base/bytes/Layout.js"
+import type { Slab } from "../base/bytes/Slab.js"
 
 /** The length of a client's secret. */
 export const SECRET_BYTES = 16
@@ -73,22 +75,35 @@ const OPEN = 17
 const ONCE = 18
 const END = 20
 
-const { bytes, list, number, struct, text } = Layout
+const { list, number, struct, text } = Layout
 
-const kinds = Layout.kinds<ClientCommand>({
+const kinds = Layout.kinds<Exclude<ClientCommand, Once>>({
   OpenClient: [OPEN, { secret: text, idleMillis: number }],
-  Once: [ONCE, {
-    client: number,
-    secret: text,
-    sequence: number,
-    answered: number,
-    command: bytes
-  }],
   CloseClient: [19, { client: number, secret: text }],
   EndClients: [END, { idle: list(struct<Idle>({ client: number, lastIndex: number })) }]
 })
 
-export const { encode } = kinds
+/** Every write of a client is a `Once`, and a layout would take twice as long for it. */
+export const encodeOnce = (
+  { answered, client, command, secret, sequence }: Omit<Once, "_tag">,
+  slab?: Slab
+): Uint8Array => Fields.encode(ONCE, [client, secret, sequence, answered, command], slab)
+
+const decodeOnce = (encoded: Uint8Array): Once | undefined => {
+  const reader = new Fields.Reader(encoded)
+  const write: Once = {
+    _tag: "Once",
+    client: reader.number(),
+    secret: reader.text(),
+    sequence: reader.number(),
+    answered: reader.number(),
+    command: reader.bytes()
+  }
+  return reader.isComplete && !isOne(write.command) ? write : undefined
+}
+
+export const encode = (command: ClientCommand): Uint8Array =>
+  command._tag === "Once" ? encodeOnce(command) : kinds.encode(command)
 
 /** Whether an encoded command is of one of the kinds in this file. */
 export const isOne = (encoded: Uint8Array): boolean => encoded[0]! >= OPEN && encoded[0]! <= END
@@ -99,7 +114,5 @@ export const isOnce = (encoded: Uint8Array): boolean => encoded[0] === ONCE
  * Decodes a command, but not the command inside a `Once`. Never throws: returns undefined for bytes
  * that `encode` does not produce.
  */
-export const decode = (encoded: Uint8Array): ClientCommand | undefined => {
-  const command = kinds.decode(encoded)
-  return command?._tag === "Once" && isOne(command.command) ? undefined : command
-}
+export const decode = (encoded: Uint8Array): ClientCommand | undefined =>
+  isOnce(encoded) ? decodeOnce(encoded) : kinds.decode(encoded)

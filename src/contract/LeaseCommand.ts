@@ -142,6 +142,7 @@ export type LeaseCommand =
   | Batch
   | YieldClaims
 
+const TAKE = 11
 const RENEW = 12
 const GUARDED = 14
 const FILL = 23
@@ -172,7 +173,7 @@ const batched = union<Batched>({
 })
 
 const kinds = Layout.kinds<LeaseCommand>({
-  TakeLease: [11, takeLease],
+  TakeLease: [TAKE, takeLease],
   RenewLeases: [RENEW, { process: number, released: list(number) }],
   EndLeases: [13, {
     overdue: list(struct<Overdue>({ process: number, renewal: number, ttlMillis: number }))
@@ -224,6 +225,7 @@ export const decode = (
 
 /** The requests for leases in an encoded command of any kind. */
 export const takenBy = (encoded: Uint8Array): ReadonlyArray<TakeLease> => {
+  if (encoded[0] !== TAKE && !isBatch(encoded)) return []
   const command = decode(encoded, () => false)
   const all = command?._tag === "Batch" ? command.commands : [command]
   return all.filter((each) => each?._tag === "TakeLease")

@@ -1,9 +1,10 @@
 /**
  * The reply to a `Once` (ClientCommand.ts). It is encoded as a bulk (replies/EncodedReply.ts),
- * and snapshots contain it, so the order of the cases in `layout` must never change.
+ * and snapshots contain it, so the order of `CASES` must never change.
  */
-import * as Layout from "../base/bytes/Layout.js"
-import { BULK } from "./replies/EncodedReply.js"
+import * as Fields from "../base/bytes/Fields.js"
+import * as VarInt from "../base/bytes/VarInt.js"
+import * as EncodedReply from "./replies/EncodedReply.js"
 
 /** The command was applied, by this entry or by an earlier one. */
 export interface Applied {
@@ -30,28 +31,44 @@ export type Outcome =
    */
   | { readonly _tag: "UnknownClient" }
 
+const CASES: ReadonlyArray<Outcome["_tag"]> = [
+  "Applied",
+  "Skipped",
+  "Forgotten",
+  "Gap",
+  "UnknownClient"
+]
+
 /** An encoded reply is never empty, so no bytes stand for none. */
-const reply: Layout.Layout<Uint8Array | undefined> = {
-  write: (value, fields) => void fields.push(value ?? ""),
-  read: (reader) => {
-    const value = reader.bytes()
-    return value.length > 0 ? value : undefined
-  }
-}
-
-const layout = Layout.union<Outcome>({
-  Applied: { index: Layout.number, revision: Layout.number, reply },
-  Skipped: {},
-  Forgotten: {},
-  Gap: {},
-  UnknownClient: {}
-})
-
-export const encode = (outcome: Outcome): Uint8Array => Layout.encode(BULK, layout, outcome)
+export const encode = (outcome: Outcome): Uint8Array =>
+  Fields.encode(
+    EncodedReply.BULK,
+    outcome._tag === "Applied"
+      ? [0, outcome.index, outcome.revision, outcome.reply ?? ""]
+      : [CASES.indexOf(outcome._tag)]
+  )
 
 /**
  * Never throws. Returns undefined for any other reply, such as the error of a cluster whose feature
  * level is too low. `reply` is a view of `encoded`.
  */
-export const decode = (encoded: Uint8Array): Outcome | undefined =>
-  Layout.decode(BULK, layout, encoded)
+export const decode = (encoded: Uint8Array): Outcome | undefined => {
+  if (encoded[0] !== EncodedReply.BULK) return undefined
+  const reader = new Fields.Reader(encoded)
+  const _tag = CASES[reader.below(CASES.length)]!
+  if (_tag !== "Applied") return reader.isComplete ? { _tag } : undefined
+  const [index, revision, reply] = [reader.number(), reader.number(), reader.bytes()]
+  if (!reader.isComplete) return undefined
+  return { _tag, index, revision, reply: reply.length > 0 ? reply : undefined }
+}
+
+/**
+ * The error with which the command has replied, if it has. Unlike `decode`, this makes no view,
+ * for which V8 would move a short array off its heap.
+ */
+export const errorIn = (encoded: Uint8Array): string | undefined => {
+  const cursor: VarInt.Cursor = { bytes: encoded, at: 1 }
+  for (let numbers = 0; numbers < 4; numbers++) VarInt.read(cursor)
+  const outcome = encoded[cursor.at] === EncodedReply.ERROR ? decode(encoded) : undefined
+  return outcome?._tag === "Applied" ? EncodedReply.errorIn(outcome.reply) : undefined
+}

@@ -32,9 +32,9 @@ export interface Submission {
   /** The keys whose revisions it compares. */
   readonly watched: ReadonlyArray<Command.Watched>
   /** Its commands that take or end leases. */
-  readonly leases?: ReadonlyArray<TakeLease | RenewLeases | EndClaims | ShareClaim>
+  readonly leases?: ReadonlyArray<TakeLease | RenewLeases | EndClaims | ShareClaim> | undefined
   /** The name of the lease that guards `calls`, if one does. */
-  readonly guard?: string
+  readonly guard?: string | undefined
   /** Those of `calls` that concern scripts. The node must add its settings (`withSettings`). */
   readonly scripts: ReadonlyArray<Command.Words>
 }
@@ -71,7 +71,9 @@ export const decode = (bytes: Uint8Array): Submission | string => {
   if (command === undefined || command._tag === "EndClients") return MALFORMED
   if (command.secret.length !== ClientCommand.SECRET_BYTES) return MALFORMED
   const contents = contentsOf(command)
-  return typeof contents === "string" ? contents : { command, ...contents }
+  if (typeof contents === "string") return contents
+  const { calls, guard, leases, scripts, watched } = contents
+  return { command, calls, watched, leases, guard, scripts }
 }
 
 /** The command for the log of a submission that has scripts, or the error to reply. */
