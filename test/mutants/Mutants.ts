@@ -11,6 +11,7 @@ import { mutants as cheapReads } from "./CheapReadMutants.js"
 import { mutants as checks } from "./CheckMutants.js"
 import { mutants as clients } from "./ClientsMutants.js"
 import { mutants as congestion } from "./CongestionMutants.js"
+import { mutants as connectDry } from "./ConnectDryMutants.js"
 import { mutants as counters } from "./CounterMutants.js"
 import { mutants as databases } from "./DatabaseMutants.js"
 import { mutants as dryRuns } from "./DryRunMutants.js"
@@ -76,6 +77,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...background,
   ...redis,
   ...heldWrites,
+  ...connectDry,
   ...quorums,
   ...changes,
   ...checks,

@@ -1,8 +1,8 @@
 /**
  * What a process of the fleet does with its client. It adds to the counter, several writes at a
- * time, reads it in all modes and from a near cache, follows its changes, exchanges messages, and
- * competes for a lease. When the faults have ended, one more write must succeed, and its change
- * must arrive.
+ * time and some on a condition, reads it in all modes and from a near cache, follows its changes,
+ * exchanges messages, and competes for a lease. When the faults have ended, one more write must
+ * succeed, and its change must arrive.
  */
 import { Clock, Deferred, Effect, Result, type Scope } from "effect"
 import type {
@@ -107,6 +107,7 @@ export class ClientProgram {
     yield* Effect.forkScoped(Effect.forever(Effect.delay(this.#listen, RETRY_MILLIS)))
     yield* Effect.all([
       ...Array.from({ length: dice.between(1, 3) }, () => repeat(this.#write, writeGapMillis)),
+      repeat(this.#writeIf, dice.oneOf([30, 300])),
       repeat(this.#publisher(), 2 * writeGapMillis),
       repeat(Effect.suspend(() => this.#readTogether()), 300),
       ...this.#parts.near ? [repeat(this.#impatient(this.#readNear), dice.oneOf([40, 300]))] : [],
@@ -123,6 +124,24 @@ export class ClientProgram {
   readonly #write: Effect.Effect<boolean> = Effect.callback((resume) =>
     this.#add((isDone) => resume(Effect.succeed(isDone)))
   )
+
+  /** The condition often fails, and the write then needs no entry (docs/adr/0057-dry-runs.md). */
+  readonly #writeIf: Effect.Effect<void> = Effect.callback((resume) => {
+    const { access, calls, dice } = this.#parts
+    const expected = dice.chance(500) ? this.#caller.seenIndex : 0
+    const failed = calls.calledIf(this.#caller, expected)
+    const { ended, request } = calls.called(this.#caller, Counter.add)
+    access.write(Counter.ifRevision(expected, request), (outcome) => {
+      if (outcome._tag === "Done") {
+        const [answer] = EncodedReply.itemsOf(outcome.answer) ?? []
+        const error = EncodedReply.errorIn(outcome.answer)
+        if (answer === undefined && error === undefined) failed(outcome.revision!)
+        const why = error ?? "the revision has changed"
+        ended(answer ? endingOf({ ...outcome, answer }) : { outcome: "refused", why })
+      } else ended(endingOf(outcome))
+      resume(Effect.void)
+    })
+  })
 
   readonly #overload = Effect.sync(() => {
     for (let left = this.#parts.dice.between(0, OVERLOAD.writes); left > 0; left--) this.#add()

@@ -23,6 +23,14 @@ export const add = (id: number): Request => ({
   bytes: callOf("incrby", KEY, String(id))
 })
 
+/** Makes a write of `add` depend on the revision of the counter. */
+export const ifRevision = (revision: number, { bytes }: Request): Uint8Array =>
+  Command.encode({
+    _tag: "Transaction",
+    watched: [{ key: KEY, revision }],
+    calls: [(Command.decode(bytes) as Command.Call).words]
+  })
+
 export const read: Request = { kind: "read", bytes: callOf("get", KEY) }
 
 const numberIn = (value: Uint8Array | string | undefined): number =>

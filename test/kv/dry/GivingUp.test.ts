@@ -167,6 +167,15 @@ describe("a dry run", () => {
     assert.strictEqual(digest(replica.store), before)
   })
 
+  it("ends for a transaction only if its condition fails", () => {
+    const replica = new Replica("set k v")
+    const key = "k" as Command.Watched["key"]
+    const outcomes = [0, replica.store.revision(key)].map((revision) =>
+      replica.dryCommand({ _tag: "Transaction", watched: [{ key, revision }], calls: [] })
+    )
+    assert.deepStrictEqual(outcomes.map((each) => each === GIVEN_UP), [false, true])
+  })
+
   it("ends for HGETEX without an option", () => {
     const replica = new Replica("hset h f v")
     assert.deepStrictEqual(replica.both("hgetex h fields 2 f g"), [["v", null], ["v", null]])
