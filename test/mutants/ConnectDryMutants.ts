@@ -22,7 +22,12 @@ const own = (
 })
 
 export const mutants: ReadonlyArray<Mutant> = [
-  own("HC01", "A second copy of a write may get a dry answer", [CLIENT, " && copies === 1", ""]),
+  own(
+    "HC01",
+    "A second copy of a write may get a dry answer",
+    [CLIENT, " && copies === 1", ""],
+    "a write is not tried again, because its first copy may have changed the key"
+  ),
   own("HC02", "A held write is answered before its confirmation", [
     SERVER,
     "      confirmation: undefined\n",
