@@ -154,8 +154,11 @@ it("a slow read neither delays the save of its session, nor sees it", async () =
   const session = (await own.get<object>("a"))!
   get.mockReturnValueOnce(new Promise(() => {}))
   const read = own.get("a")
-  await own.set("a", Object.assign(session, { step: 1 }))
-  expect([await read, await load("a")]).toEqual([{ step: 0 }, { step: 1 }])
+  void own.set("a", Object.assign(session, { step: 1 }))
+  // Writes take effect in their order, so the save has had its turn after these.
+  for (const id of ["b", "c"]) await own.set(id, {})
+  expect(await load("a")).toEqual({ step: 1 })
+  expect(await read).toEqual({ step: 0 })
 })
 
 it.each(["destroy", "set"])("a slow read does not see a later %s", async (method) => {
