@@ -114,7 +114,7 @@ export interface ChangesOptions {
 export interface CommandOptions<Bytes extends boolean = false> {
   /** Whether the strings of the reply are bytes. By default they are decoded as UTF-8. */
   readonly bytes?: Bytes | undefined
-  /** The mode of a command that only reads. Scripts always go through the log. */
+  /** The mode of a command that only reads. Scripts are linearizable in every mode. */
   readonly reads?: ReadMode | undefined
 }
 

@@ -17,7 +17,7 @@ import { call, keyOf } from "../live/RawLink.js"
 import { fakeNode } from "../node/Fakes.js"
 import { FakeNode } from "../redis/FakeNode.js"
 import type { Visit } from "./client/Stage.js"
-import { Stage, TIMEOUT_MILLIS } from "./client/Stage.js"
+import { Stage } from "./client/Stage.js"
 
 const TAKE = call("SET lock mine NX")
 
@@ -215,11 +215,17 @@ describe("a write of connect that changes nothing", () => {
 
   it("does not count as a renewal of the row, so that a lost reply leaves no doubt", () => {
     const stage = new Linked()
-    stage.run(40_000).ask(TAKE)
+    stage.run(20_000).ask(TAKE)
     const idle = Array.from(stage.store.clients.rows, (row) => ({ ...row, client: row.id }))
-    stage.run(30_000).apply(ClientCommand.encode({ _tag: "EndClients", idle }))
+    stage.run(50_000).apply(ClientCommand.encode({ _tag: "EndClients", idle }))
     stage.send(call("INCR n")).visit.cut()
     expect(stage.turn().run(1_000).settle().replies).toEqual(["Nil", 1])
+  })
+
+  it("is logged now and then, so that a client which only polls keeps its row", () => {
+    const stage = new Linked()
+    const entries = Array.from({ length: 6 }, () => stage.run(10_000).ask(TAKE))
+    expect(entries).toEqual([0, 0, 1, 0, 0, 1])
   })
 
   it("opens a new row once after the idle time, and not each time", () => {
@@ -235,24 +241,39 @@ describe("a later write of the client", () => {
     expect(stage.settle().replies).toEqual(["Nil", 1])
   })
 
-  it("that crosses a dry answer is sent once, and the earlier write is logged before it", () => {
+  it("that crosses a dry answer is sent once, and the earlier write is logged and answered first", () => {
     const stage = new Linked().send(TAKE).turn()
     stage.elsewhere("DEL lock")
     expect(stage.ask(call("INCR n"))).toBe(2)
-    expect([stage.told, stage.replies.toSorted()]).toEqual([
+    expect([stage.told, stage.replies]).toEqual([
       ["Dry", "Applied", "Applied"],
-      [1, "Ok"]
+      ["Ok", 1]
     ])
     expect([stage.ask(call("INCR n")), stage.replies[2]]).toEqual([1, 2])
   })
 
-  it("that crosses a dry answer leaves the outcome unknown if the node then refuses", () => {
+  it("that crosses a dry answer does not run it again if its caller has stopped waiting", () => {
+    const stage = new Linked()
+    const pop = Command.encode(call("LPOP jobs"))
+    const withdraw = stage.session.write(pop, (outcome) => stage.answers.push(outcome))
+    stage.run().turn().elsewhere("RPUSH jobs a")
+    expect(withdraw?.()).toBeUndefined()
+    stage.ask(call("RPUSH jobs b"))
+    expect(stage.replies).toEqual(["Nil", 2])
+  })
+
+  it("that crosses a dry answer takes it to a new row if the old one has ended", () => {
     const stage = new Linked().send(TAKE).turn()
-    const { script: usual } = stage
-    stage.script = (asked, ...rest) =>
-      asked._tag === "Recall" ? { _tag: "Refused", reason: "Stopping" } : usual(asked, ...rest)
-    stage.send(call("INCR n")).script = (_, __, visit) => visit.cut()
-    expect(stage.run(2 * TIMEOUT_MILLIS).replies[0]).toBe("UnknownOutcome")
+    const idle = Array.from(stage.store.clients.rows, (row) => ({ ...row, client: row.id }))
+    stage.apply(ClientCommand.encode({ _tag: "EndClients", idle }))
+    stage.ask(call("INCR n"))
+    expect(stage.replies).toEqual(["Nil", 1])
+  })
+
+  it("recalls no write but the last one", () => {
+    const stage = new Linked()
+    stage.ask(TAKE)
+    expect([stage.ask(call("INCR n"), call("INCR n")), stage.replies]).toEqual([2, ["Nil", 1, 2]])
   })
 })
 

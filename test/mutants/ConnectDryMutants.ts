@@ -35,18 +35,25 @@ export const mutants: ReadonlyArray<Mutant> = [
   ]),
   own("HC03", "A client accepts a dry answer that a later write has crossed", [
     CLIENT,
-    " || this.#window.length <= 1)",
-    " || true)"
+    " || !isRecalled) return",
+    " || true) return"
   ]),
-  own("HC04", "A node logs a write whose number the client has used again", [
-    SERVER,
-    "write.sequence <= answered",
-    "write.sequence < answered"
-  ]),
+  own(
+    "HC04",
+    "A node recalls an earlier write, whose number the client has used again",
+    [SERVER, "    this.release()\n    this.#answered = undefined\n", "    this.release()\n"],
+    "recalls no write but the last one"
+  ),
+  own(
+    "HC10",
+    "A client that only polls lets its row expire",
+    ["connect/client/Session.ts", "< this.#parts.idleMillis / 2", "< Infinity"],
+    "is logged now and then, so that a client which only polls keeps its row"
+  ),
   own(
     "HC05",
     "A dry write counts as a renewal of the row",
-    [CLIENT, "if (this.#noneWaits) write.wasDry()", ""],
+    [CLIENT, "if (this.#noneWaits) write.wasDry?.()", ""],
     "does not count as a renewal of the row, so that a lost reply leaves no doubt"
   ),
   own(
@@ -57,9 +64,9 @@ export const mutants: ReadonlyArray<Mutant> = [
   ),
   own(
     "HC07",
-    "A refused `Recall` counts as the failure of the logged write",
-    [CLIENT, "        write.isCounted = false\n        connection", "        connection"],
-    "that crosses a dry answer leaves the outcome unknown if the node then refuses"
+    "A write whose caller has stopped waiting runs again after its dry answer",
+    [CLIENT, " && !write.isAbandoned", ""],
+    "that crosses a dry answer does not run it again if its caller has stopped waiting"
   ),
   own(
     "HC08",

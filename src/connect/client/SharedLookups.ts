@@ -37,6 +37,8 @@ export class SharedLookups {
     if (asked._tag !== "Read" || asked.query._tag !== "Fetch") return false
     const { isCurrent, mode, query: { keys, lease, purpose }, seen, withTags } = asked
     if (isCurrent || withTags || lease !== undefined || keys.length > LOOKUP_KEYS) return false
+    // In this mode, a node judges and counts each read by its own keys.
+    if (mode === "local") return false
     if (this.#open?.mode !== mode || this.#open.purpose !== purpose) this.flush()
     const open = this.#open ??= { _tag: "Lookups", id, lookups: [], purpose, mode, seen, bytes: 0 }
     open.seen = seen

@@ -58,13 +58,14 @@ describe("the lookups of one turn", () => {
     expect(sent()).toEqual([1, 2, 1])
   })
 
-  it("go alone if they need more than values, or have many keys", () => {
+  it("go alone if they need more than values, have many keys, or are local", () => {
     const { get, sent } = connected()
     get("a", { withTags: true })
     get("a", { lease: { name: "lock", token: 1 } })
     get("a", {}, { isCurrent: true })
     get("a", { keys: Array.from({ length: Protocol.LOOKUP_KEYS + 1 }, () => keyOf("a")) })
-    expect(sent()).toEqual(["Read", "Read", "Read", "Read"])
+    get("a", {}, { mode: "local" })
+    expect(sent()).toEqual(["Read", "Read", "Read", "Read", "Read"])
   })
 
   it("take several messages if they are many, or their keys are long", () => {
