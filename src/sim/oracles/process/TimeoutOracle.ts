@@ -1,6 +1,7 @@
 /**
  * Checks that a write of a Redis connection gets its outcome within one request timeout of its
- * arrival, by the ticks of its node, also if it was held first (node/requests/Holds.ts).
+ * arrival, by the ticks of its node, also if it was held first (node/requests/Holds.ts). A write of
+ * `connect` may take two timeouts, because its timeout begins anew when the node sends it.
  */
 import type { Node } from "../../../node/Node.js"
 import type { Hold } from "../../../node/requests/Holds.js"
@@ -56,7 +57,8 @@ export class TimeoutOracle implements StepOracle {
     for (const [hold, open] of this.#open) {
       if (hold.sender?.isBulk === true) this.#open.delete(hold)
       const waited = now - (open.since ??= now)
-      if (waited < toTicks(this.#world.scenario.requestTimeoutMillis)) continue
+      const timeouts = hold.sender?.isTimedFromSending === true ? 2 : 1
+      if (waited < timeouts * toTicks(this.#world.scenario.requestTimeoutMillis)) continue
       if (++open.lateEvents <= LATE_TICK_EVENTS) continue
       this.#world.violate("bounded", `${config.id} has kept a held write for ${waited} ticks`)
     }
