@@ -45,7 +45,7 @@ it("a call in the manner of a Redis client is told the remedy", async () => {
 })
 
 it.each<readonly [object, string]>([
-  [{ keyPrefix: "shop:" }, "keyPrefix. Add the prefix to the keys yourself"],
+  [{ keyPrefix: "shop:" }, "keyPrefix. Use the option namespace"],
   [{ db: 1 }, "db. All keys are in database 0"],
   [{ socket: { tls: true } }, "the settings of TLS in tls"],
   [{ host: "x" }, "host. Give the address in at"],

@@ -16,7 +16,8 @@ const otherRelease = ({ version }: Process): Invalid =>
 const borrowed = (simulated: Process, valid: NodeOptions.Valid) =>
   Effect.acquireRelease(
     Effect.tryPromise({
-      try: () => simulated.lend(valid),
+      // The borrower adds the namespace.
+      try: () => simulated.lend({ ...valid, namespace: undefined }),
       catch: (error) => new Invalid({ message: Object(error).message })
     }),
     ({ close }) => Effect.promise(close)
