@@ -110,7 +110,8 @@ const why: Record<Unavailable["reason"], string> = {
   Behind: "this node is behind the leader and has not caught up in time. Ask another node",
   Stopping: "this node is stopping. Ask another node",
   OutOfMemory:
-    "the write does not fit under the memory limit (OOM). Delete keys, or raise the limit"
+    "the write does not fit under the memory limit (OOM). Delete keys, raise the limit, or let " +
+    "the keys of other caches give way with --evictable"
 }
 
 export const unavailable = (

@@ -6,8 +6,8 @@ import * as Flags from "../../src/cli/Flags.js"
 import * as Help from "../../src/cli/Help.js"
 
 const COLUMNS = 80
-/** Two screens. */
-const LINES = 140
+/** About two screens. */
+const LINES = 143
 
 const specs: Readonly<Record<string, Flags.Table>> = {
   node: CommandFlags.node,

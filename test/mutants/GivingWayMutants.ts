@@ -39,5 +39,19 @@ export const mutants: ReadonlyArray<Mutant> = [
     "Shedding.ts",
     "Eviction.headroomOf(this.#store)",
     "Infinity"
+  ),
+  own(
+    "GW05",
+    "--evictable also evicts hashes",
+    "Reloadable.ts",
+    "patterns === undefined || record.type.name !== \"string\"",
+    "patterns === undefined"
+  ),
+  own(
+    "GW06",
+    "With --evictable, all strings with a TTL are evicted",
+    "Reloadable.ts",
+    "patterns.some((pattern) => Pattern.isMatch(pattern, name))",
+    "patterns.length > 0"
   )
 ]

@@ -84,6 +84,29 @@ describe.each([
     }))
 })
 
+describe.each([0, 0.95])("with --evictable, and other keys in %d of the limit, a flood", (kept) => {
+  it.effect.each([0.002, 0.02])(
+    "of values of %d stays near it, and no write fails",
+    (share) =>
+      Effect.gen(function*() {
+        const limits = withMemory({ limitBytes: LIMIT_BYTES, evictable: ["page:*"] })
+        const { follower, leader, send, store } = yield* start(limits)
+        yield* elapse(send(leader, [report("kept", kept)]))
+        yield* until(() => store.usedBytes <= LIMIT_BYTES)
+        let mostBytes = 0
+        store.listeners.add({ notified: () => mostBytes = Math.max(mostBytes, store.usedBytes) })
+        const value = "x".repeat(share * LIMIT_BYTES)
+        const page = (at: number) =>
+          Command.encodeCall(Command.words("set", `page:${at}`, value, "px", "3600000"))
+        const flood = [...times(0.8 / share, page), set("session", "{}")]
+        const both = Effect.all([send(leader, flood), send(follower, flood)], { concurrency: 2 })
+        expect(new Set((yield* elapse(both)).flat())).toEqual(new Set(["Ok"]))
+        expect(mostBytes).toBeGreaterThan(LIMIT_BYTES)
+        expect(mostBytes).toBeLessThan(1.15 * LIMIT_BYTES)
+      })
+  )
+})
+
 it.effect("the large writes of the leader take turns with the writes of a follower", () =>
   Effect.gen(function*() {
     const { follower, leader, send, store } = yield* start(ofMachine)

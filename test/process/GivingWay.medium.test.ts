@@ -1,5 +1,6 @@
 /** One cluster holds sessions and the values of `cached`, under the default policy. */
 import { afterEach, expect, it, vi } from "vitest"
+import { KeyvStore } from "../../src/adapters/keyv/index.js"
 import { nextCache } from "../../src/adapters/next/index.js"
 import { internalsOf } from "../../src/api/Stores.js"
 import { connect, json } from "../../src/promise/index.js"
@@ -140,4 +141,30 @@ it("a burst of pages without claims leaves room for other writes", async () => {
   expect(onError).not.toHaveBeenCalled()
   await shelf.put("later", pageOf(50_000))
   expect(await cache.get("page:later")).toBeDefined()
+})
+
+it("the values of Keyv give way with --evictable, also those from a snapshot", async () => {
+  const flags = ["--max-memory", `${LIMIT_BYTES}`, "--evictable", "*:page:*"]
+  const cluster = await Cluster.make({ size: 1, flags })
+  await cluster.heal()
+  const node = await cluster.agreed()
+  {
+    await using cache = await connectTo(node)
+    const store = new KeyvStore(cache)
+    await Promise.all(
+      numbers(200).map(async (id) => {
+        expect(await store.set(`shop:page:${id}`, "x".repeat(30_000), 3_600_000)).toBe(true)
+        await cache.set(`session:${id}`, "{}", { ttl: "1h" })
+      })
+    )
+    expect(await cache.keys.size("session:")).toBe(200)
+  }
+  await node.ask((client) => client.send("RAFT", "SNAPSHOT"))
+  await node.end("SIGKILL")
+  await cluster.heal()
+  await node.ask((client) => client.send("CONFIG", "SET", "maxmemory", "1"))
+  const size = () => node.ask((client) => client.send("DBSIZE"))
+  await vi.waitFor(async () => expect(await size()).toBe(200), PATIENT)
+  await using cache = await connectTo(node)
+  await expect(cache.set("a", "1")).rejects.toThrow(/OOM.*--evictable/)
 })

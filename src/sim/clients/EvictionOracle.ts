@@ -1,10 +1,12 @@
 /**
- * Checks that `noeviction` evicts only the keys of the loading cache (LoadProgram.ts), and counts
- * the values that the leader has shed. LoadOracle.ts checks that no invalidation is undone.
+ * Checks that `noeviction` evicts only the keys of the loading cache (LoadProgram.ts) and those
+ * that the `--evictable` of some node names, and counts the values that the leader has shed.
+ * LoadOracle.ts checks that no invalidation is undone.
  */
+import * as Pattern from "../../base/bytes/Pattern.js"
 import * as Command from "../../contract/Command.js"
 import type { World } from "../engine/World.js"
-import { LARGE_KEY } from "../faults/SwarmGivingWay.js"
+import { LARGE_KEY, LISTED_KEYS } from "../faults/SwarmGivingWay.js"
 import type { Applied } from "../oracles/History.js"
 import { KEYS, TAGS } from "./LoadProgram.js"
 
@@ -19,11 +21,15 @@ const hasShedValue = (command: Command.Command | undefined): boolean =>
 export const checkEnd = (world: World, log: ReadonlyArray<Applied>): void => {
   const { memory } = world.scenario
   if (memory.length === 0 || memory.some(({ policy }) => policy !== "noeviction")) return
+  const patterns = memory.flatMap(({ evictable = [] }) => evictable)
+  const listed = LISTED_KEYS.filter((key) => patterns.some((each) => Pattern.isMatch(each, key)))
   for (const { command: bytes, index } of log) {
     const command = Command.decode(bytes)
     if (hasShedValue(command)) world.marks.hit("value of cached shed")
     if (command?._tag !== "Memory") continue
-    const kept = command.evicted.find(({ key }) => !EVICTABLE.includes(key))
+    const others = command.evicted.filter(({ key }) => !EVICTABLE.includes(key))
+    if (others.length > 0) world.marks.hit("key of --evictable evicted")
+    const kept = others.find(({ key }) => !listed.includes(key))
     if (kept === undefined) continue
     world.violate("only-cached-evicted", `entry ${index} evicts ${kept.key} under noeviction`)
   }

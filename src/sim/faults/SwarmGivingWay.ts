@@ -28,6 +28,40 @@ const SESSIONS: ReadonlyArray<ReadonlyArray<string>> = [
 export const LARGE_KEY = "large:1"
 const LARGE = [LARGE_KEY, `[1,"json",0,null,"large:",1]\n`.padEnd(LIMIT_BYTES.most), "px", "60000"]
 
+/** Share of the runs in which nodes have `--evictable`, and of the writes that remain logins. */
+const LISTED_PER_MILLE = 500
+const LISTS = [[], ["page:*"], ["*:1:view", "page:*"]]
+
+/** The strings with a TTL that a list names. */
+export const LISTED_KEYS = ["page:1", "shop:1:view"]
+
+/** `page:2` has no TTL, and `page:3` is no string, so both must stay. */
+const PAGES: ReadonlyArray<ReadonlyArray<string>> = [
+  ...LISTED_KEYS.map((key) => ["set", key, "{}", "px", "60000"]),
+  ["set", "page:2", "{}"],
+  ["hset", "page:3", "a", "1"],
+  ["pexpire", "page:3", "60000"]
+]
+
+/** The room for all of `PAGES`, which a leader without a list keeps. */
+const KEPT_BYTES = 500
+
+const withLists = (dice: Dice, scenario: Scenario): Scenario => ({
+  ...scenario,
+  memory: scenario.memory.map((each) => ({
+    ...each,
+    ...each.limitBytes > 0
+      ? { limitBytes: each.limitBytes + KEPT_BYTES }
+      : { keysBytes: each.keysBytes! + KEPT_BYTES },
+    evictable: LISTS[dice.below(LISTS.length)]!
+  })),
+  operations: scenario.operations.map((operation) => {
+    if (operation.request.kind !== "write" || dice.chance(LISTED_PER_MILLE)) return operation
+    const [name, ...words] = PAGES[dice.below(PAGES.length)]!
+    return { ...operation, request: write(name!, ...words) }
+  })
+})
+
 export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   if (!scenario.loadUsers || !dice.chance(PRESENT_PER_MILLE)) return scenario
   const isOfMachine = dice.chance(MACHINE_PER_MILLE)
@@ -40,9 +74,10 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     operation.request.kind === "write"
       ? { ...operation, request: write("set", ...writes[dice.below(writes.length)]!) }
       : operation
-  return {
+  const tuned = {
     ...scenario,
     memory: Array.from({ length: scenario.nodes }, limit),
     operations: scenario.operations.map(login)
   }
+  return dice.chance(LISTED_PER_MILLE) ? withLists(dice, tuned) : tuned
 }
