@@ -17,6 +17,8 @@ Operate a cluster
   raftcache members                 list, add, remove or replace members
   raftcache transfer                transfer leadership to another node
   raftcache snapshot                make a node write a snapshot
+  raftcache keys                    show the memory of the keys, by prefix
+  raftcache locks                   list the locks, or release one
   raftcache hash-password           hash a password for --users
 
 Copy data
@@ -123,6 +125,33 @@ ${CONNECTION}
 Example:
 
   raftcache snapshot --at 10.0.0.1:6379
+`
+
+const keys = `Show the number and the memory of the keys by prefix, the largest first
+
+  raftcache keys [PREFIX] [options]
+
+A prefix ends at a colon. With PREFIX, which is no pattern, the keys that begin
+with it are grouped up to the next colon. EVICTABLE is the share of the memory
+that the eviction policy of the node may free.
+${CONNECTION}
+Example:
+
+  raftcache keys shop: --at 10.0.0.1:6379
+`
+
+const locks = `List the leases that are held, the oldest first, or release one
+
+  raftcache locks [list] [options]
+  raftcache locks release NAME TOKEN [options]
+
+After a release, the next waiter gets the lease, although the work of the old
+holder may still run. Only writes that check the fencing token are protected.
+Exit code 1: NAME is not held with TOKEN.
+${CONNECTION}
+Example:
+
+  raftcache locks release shop:report 17 --at 10.0.0.1:6379
 `
 
 const resetTime = `Repair key expiry after clock skew has moved the log time into the future
@@ -304,6 +333,8 @@ export const texts: Readonly<Record<string, string>> = {
   members,
   transfer,
   snapshot,
+  keys,
+  locks,
   backup,
   restore,
   import: importing,

@@ -10,6 +10,9 @@ import type { Slab } from "../base/bytes/Slab.js"
 /** The length of a client's secret. */
 export const SECRET_BYTES = 16
 
+/** Maximum length of the name by which a client shows as the holder of a lease. */
+export const HOLDER_LIMIT_BYTES = 256
+
 /** The usual `idleMillis` of a client, and the range in which it may choose. */
 export const IDLE_MILLIS = 60_000
 export const LEAST_IDLE_MILLIS = 1_000

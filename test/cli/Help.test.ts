@@ -16,6 +16,8 @@ const specs: Readonly<Record<string, Flags.Table>> = {
   members: CommandFlags.operate,
   transfer: CommandFlags.operate,
   snapshot: CommandFlags.operate,
+  keys: CommandFlags.operate,
+  locks: CommandFlags.operate,
   backup: CommandFlags.operate,
   export: CommandFlags.operate,
   restore: CommandFlags.restore,

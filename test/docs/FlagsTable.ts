@@ -31,7 +31,7 @@ const tableOf = (parts: Readonly<Record<string, Flags.Table>>): string =>
   ].join("\n")
 
 const others = {
-  "status, members, transfer, snapshot, backup, export, reset-time, doctor": operate,
+  "status, members, transfer, snapshot, keys, locks, backup, export, reset-time, doctor": operate,
   "doctor, besides these": { wait: doctor.wait, compare: doctor.compare },
   restore,
   "import, besides the flags that reach a node": Record.filter(

@@ -94,7 +94,8 @@ describe.each([0, 0.95])("with --evictable, and other keys in %d of the limit, a
         yield* elapse(send(leader, [report("kept", kept)]))
         yield* until(() => store.usedBytes <= LIMIT_BYTES)
         let mostBytes = 0
-        store.listeners.add({ notified: () => mostBytes = Math.max(mostBytes, store.usedBytes) })
+        const notified = () => mostBytes = Math.max(mostBytes, store.usedBytes)
+        store.listeners.add({ notified, published: () => {} })
         const value = "x".repeat(share * LIMIT_BYTES)
         const page = (at: number) =>
           Command.encodeCall(Command.words("set", `page:${at}`, value, "px", "3600000"))

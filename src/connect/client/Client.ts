@@ -22,6 +22,8 @@ export interface Settings extends Pick<Parts, "failFast" | "keepsRow" | "used"> 
   readonly requestTimeoutMillis: number
   /** How long the cluster keeps the row of this client while it neither writes nor has leases. */
   readonly idleMillis?: number | undefined
+  /** Begins the id by which it holds leases. Default `client`. */
+  readonly label?: string | undefined
   /** The source of secrets. The default is derived from Effect's `Random`, and can be guessed. */
   readonly randomBytes?: ((length: number) => Uint8Array) | undefined
   /** Runs work after the callbacks of readable sockets. A simulation may use Effect's scheduler. */
@@ -50,6 +52,13 @@ export interface Client {
 /** The random part of a client's name, in bytes. */
 const NAME_BYTES = 6
 
+/** The random part keeps the name unique, so only the label is cut. */
+const nameOf = (label: string, random: Uint8Array): string => {
+  const suffix = `-${Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("")}`
+  const room = ClientCommand.HOLDER_LIMIT_BYTES - suffix.length
+  return label.replaceAll(/[^!-~]/g, "_").slice(0, room) + suffix
+}
+
 /**
  * Closing the scope lets the pending requests finish, for at most their timeout, and then releases
  * the client's leases and ends its row, unless it `keepsRow`.
@@ -73,7 +82,7 @@ export const make = (
       armedFor = Infinity
       session.tick(lateMillis)
     })
-    const hex = Array.from(randomBytes(NAME_BYTES), (byte) => byte.toString(16).padStart(2, "0"))
+    const name = nameOf(settings.label ?? "client", randomBytes(NAME_BYTES))
     const session = new Session({
       network: yield* ClientNetwork,
       timeoutMillis: settings.requestTimeoutMillis,
@@ -84,7 +93,7 @@ export const make = (
       near: settings.near &&
         { ...settings.near, wallMillis: () => clock.currentTimeMillisUnsafe() },
       idleMillis: settings.idleMillis ?? ClientCommand.IDLE_MILLIS,
-      name: `client-${hex.join("")}`,
+      name,
       secret: () => String.fromCharCode(...randomBytes(ClientCommand.SECRET_BYTES)),
       draw,
       log: (level, message) => void fork(Effect.logWithLevel(level)(message)),

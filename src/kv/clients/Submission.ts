@@ -21,9 +21,6 @@ import { STAMP_BYTES } from "../../contract/TagKeys.js"
 import { fits, quotable, wrongArity } from "../../contract/Words.js"
 import * as CommandTable from "../CommandTable.js"
 
-/** Maximum length of the name by which a client shows as the holder of a lease. */
-export const HOLDER_LIMIT_BYTES = 256
-
 /** What a client may submit, with what the check of its permissions needs. */
 export interface Submission {
   readonly command: OpenClient | Once | CloseClient
@@ -154,7 +151,7 @@ const ofClaims = (commands: ReadonlyArray<Batched>): Contents | string => {
     }
     const isValid = each._tag === "ShareClaim"
       ? isName(each.key)
-      : isName(each.name) && each.node.length <= HOLDER_LIMIT_BYTES
+      : isName(each.name) && each.node.length <= ClientCommand.HOLDER_LIMIT_BYTES
     if (!isValid) return MALFORMED
     leases.push(each)
   }

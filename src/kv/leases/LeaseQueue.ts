@@ -22,6 +22,8 @@ export class LeaseRequest {
   token = 0
   /** Whether it holds the lease without using a permit. */
   isYielded = false
+  /** The log's time at the grant, or at the snapshot that it came from. No entry may use it. */
+  grantedAtMillis = 0
   /** The requests before and after this one in the queue, while it waits. */
   before: LeaseRequest | undefined
   after: LeaseRequest | undefined
@@ -45,6 +47,7 @@ export class LeaseRequest {
 export class LeaseQueue {
   /** The requests that hold the lease, by their tokens, in the order in which they got it. */
   readonly holders = new Map<number, LeaseRequest>()
+  waitingCount = 0
   #first: LeaseRequest | undefined
   #last: LeaseRequest | undefined
   #usedPermits = 0
@@ -69,6 +72,7 @@ export class LeaseQueue {
   }
 
   append(request: LeaseRequest): void {
+    this.waitingCount++
     request.before = this.#last
     if (this.#last === undefined) this.#first = request
     else this.#last.after = request
@@ -82,6 +86,7 @@ export class LeaseQueue {
       if (!request.isYielded) this.#usedPermits--
       return
     }
+    this.waitingCount--
     const { after, before } = request
     if (before === undefined) this.#first = after
     else before.after = after

@@ -88,8 +88,25 @@ export class Leases {
     return Array.from(held, ({ process: { node }, token }) => ({ node, token }))
   }
 
+  /** The requests that hold a lease which is no claim. */
+  grants(): Array<LeaseRequest> {
+    const grants: Array<LeaseRequest> = []
+    for (const [name, { holders }] of this.#queues) {
+      if (!name.startsWith(CLAIM)) holders.forEach((request) => grants.push(request))
+    }
+    return grants
+  }
+
+  waitingFor(name: string): number {
+    return this.#queues.get(name)?.waitingCount ?? 0
+  }
+
+  holder(name: string, token: number): LeaseRequest | undefined {
+    return this.#queues.get(name)?.holders.get(token)
+  }
+
   isHeld(name: string, token: number): boolean {
-    return this.#queues.get(name)?.holders.has(token) === true
+    return this.holder(name, token) !== undefined
   }
 
   /** `Holder.node` of a process, while it holds a lease or waits for one. */

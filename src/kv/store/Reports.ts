@@ -20,6 +20,7 @@ export interface Recipients {
   /** Receives the reports instead, while it is set. */
   readonly undo: Undo | undefined
   readonly index: number
+  readonly timeMillis: number
   readonly featureLevel: number
   readonly listeners: ReadonlySet<Listener>
   readonly observers: ReadonlySet<Observer>
@@ -55,6 +56,7 @@ export class Reports {
   /** Makes `leases` notify the listeners whenever a lease request is granted or ends. */
   watch(leases: Leases): Leases {
     leases.onChange = (request, isOver) => {
+      if (!isOver) request.grantedAtMillis = this.#database.shared.timeMillis
       for (const { leased } of this.#database.shared.listeners) leased?.(request, isOver)
     }
     return leases

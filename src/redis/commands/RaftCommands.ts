@@ -14,6 +14,7 @@ import * as CheckCommands from "./CheckCommands.js"
 import type { RedisCommand, Run, Task } from "./Command.js"
 import { container, entriesOf, matches, quotable, textOf, wrongArity } from "./Command.js"
 import * as MemberCommands from "./MemberCommands.js"
+import * as SurveyCommands from "./SurveyCommands.js"
 
 /** Maximum number of characters of a node's name that an error quotes. */
 const QUOTED_CHARACTERS = 128
@@ -225,6 +226,7 @@ const subcommands: ReadonlyArray<RedisCommand> = [
     { flags: ["fast"] }
   ),
   ...CheckCommands.subcommands,
+  ...SurveyCommands.subcommands,
   ClientLink.command,
   {
     ...OWN,

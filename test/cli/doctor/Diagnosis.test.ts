@@ -140,6 +140,19 @@ describe("with a leader, the diagnosis", () => {
     assert.deepStrictEqual(limits("1000", "500"), ["note memory-limit"])
   })
 
+  it("finds nodes whose patterns of evictable keys differ", () => {
+    const members = [member("n1", { evictable: "page:*" }), member("n2", { evictable: "none" })]
+    assert.include(Diagnosis.of(members).summary, "--evictable differs: n1 has page:*, n2 has none")
+  })
+
+  it.each([{ out_of_memory: "1" }, { used_memory: "95", maxmemory_effective: "100" }])(
+    "names raftcache keys and --evictable if the cluster is full: %j",
+    (info) => {
+      const { summary } = Diagnosis.of([member("n1", { ...info, maxmemory_policy: "noeviction" })])
+      assert.match(summary, /--evictable.*"raftcache keys"/)
+    }
+  )
+
   it("finds a failed read and another version", () => {
     const other = member("n2", { raftcache_version: "0.1.0" }, { readFailure: "TRYAGAIN" })
     assert.deepStrictEqual(findingsOf(member("n1"), other), ["problem reads", "problem version"])
