@@ -30,21 +30,24 @@ const LARGE = [LARGE_KEY, `[1,"json",0,null,"large:",1]\n`.padEnd(LIMIT_BYTES.mo
 
 /** Share of the runs in which nodes have `--evictable`, and of the writes that remain logins. */
 const LISTED_PER_MILLE = 500
-const LISTS = [[], ["page:*"], ["*:1:view", "page:*"]]
+
+/** All lists name `page:1`, which no leader has room to keep. */
+const LISTS = [["page:*"], ["*:1:view", "page:*"]]
 
 /** The strings with a TTL that a list names. */
 export const LISTED_KEYS = ["page:1", "shop:1:view"]
 
 /** `page:2` has no TTL, and `page:3` is no string, so both must stay. */
 const PAGES: ReadonlyArray<ReadonlyArray<string>> = [
-  ...LISTED_KEYS.map((key) => ["set", key, "{}", "px", "60000"]),
+  ["set", "page:1", "x".repeat(LIMIT_BYTES.most), "px", "60000"],
+  ["set", "shop:1:view", "{}", "px", "60000"],
   ["set", "page:2", "{}"],
   ["hset", "page:3", "a", "1"],
   ["pexpire", "page:3", "60000"]
 ]
 
-/** The room for all of `PAGES`, which a leader without a list keeps. */
-const KEPT_BYTES = 500
+/** The room for the small ones of `PAGES`. */
+const KEPT_BYTES = 400
 
 const withLists = (dice: Dice, scenario: Scenario): Scenario => ({
   ...scenario,
