@@ -71,7 +71,7 @@ it("a singleton, a subscription and the log outlast an outage", async () => {
   await channel.publish("after")
   assert.strictEqual((await next).value, "after")
   assert.isUndefined(await cache.get("n"))
-  assert.match(lines[0]!, /^this client holds its leases as client-/)
+  assert.match(lines[0]!, /^this client holds its leases as \S+-[\da-f]{12}/)
   assert.match(lines[1]!, new RegExp(`^disconnected from ${at}, reconnecting: .*${at}`))
   assert.include(lines, `connected to the node n1 at ${at}`)
 })

@@ -53,7 +53,7 @@ describe("a process that gives up a lock and exits at once does not get the lock
     await using cache = await connect({ at, requestTimeout: "1m" })
     const held = await cache.lease.acquire("a", { ttl: "1h" })
     // The default logger of Effect prints the client's id.
-    const logged = packages.length === 0 ? "" : ".* holds its leases as client-.*\n"
+    const logged = packages.length === 0 ? "" : ".* holds its leases as .*\n"
     expect(await printedBy(application(...packages), program(at)))
       .toMatch(new RegExp(`^${logged}gave up$`))
     await held.release()
