@@ -42,6 +42,11 @@ export interface Options<D, Schema, Id, A, Found = Exclude<A, undefined>> {
    */
   readonly staleFor?: D | undefined
   /**
+   * How long callers wait for the reload of a stale value. They get the stale value only if the
+   * reload fails or takes longer. It needs `staleFor`. Default zero.
+   */
+  readonly refreshWait?: D | undefined
+  /**
    * Returns the tags of a value, for `invalidateTags`. This function is not called for `undefined`.
    */
   readonly tags?: ((value: Found, id: Id) => Iterable<string>) | undefined

@@ -4,6 +4,7 @@
  */
 import type { Context, Fiber, Tracer } from "effect"
 import { Cause, Clock, Effect, Exit, Option, References } from "effect"
+import type { TracingChannel } from "node:diagnostics_channel"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Query } from "../access/Access.js"
 import * as Tracing from "../api/Tracing.js"
@@ -21,20 +22,28 @@ const channel = tracingChannel<Published>("raftcache:command")
 
 export const hasSubscribers = (): boolean => channel.hasSubscribers
 
-/** Publishes the events of `tracePromise`, which itself would add the result. */
-const publish = (command: string, direct: boolean): ReturnType<Tracing.Observer> => {
-  const published: Published = { command, direct }
-  const settle = (failure: Tracing.Failure | undefined): void => {
-    if (failure !== undefined) channel.error.publish(Object.assign(published, { error: failure }))
-    channel.asyncStart.publish(published)
-    channel.asyncEnd.publish(published)
-  }
-  return channel.start.runStores(published, () => {
-    channel.end.publish(published)
-    // The later events see the stores that tracers have bound to `start`.
-    return AsyncContext.bind(settle)
-  })
+interface Begun {
+  /** Runs `work` with the stores that tracers have bound to `start`. */
+  readonly enter: <A>(work: () => A) => A
+  readonly end: ReturnType<Tracing.Observer>
 }
+
+/** Publishes the events of `tracePromise`, which itself would add the result. */
+export const begin = <A extends object>(on: TracingChannel<A>, published: A): Begun =>
+  on.start.runStores(published, () => {
+    on.end.publish(published)
+    const enter = AsyncContext.current()
+    const end: Begun["end"] = (failure) =>
+      enter(() => {
+        if (failure !== undefined) on.error.publish(Object.assign(published, { error: failure }))
+        on.asyncStart.publish(published)
+        on.asyncEnd.publish(published)
+      })
+    return { end, enter }
+  })
+
+const publish = (command: string, direct: boolean): Begun["end"] =>
+  begin(channel, { command, direct }).end
 
 /** Publishes a read that was answered from the memory of this process. */
 export const direct = (query: Query): void => {
@@ -85,11 +94,11 @@ export const traced = <A, E extends Tagged, R>(
     if (!isWatched(fiber)) return request
     const hasTrace = fiber.cache.span !== undefined
     const command = nameOf()
-    const begin = Effect.map(
+    const start = Effect.map(
       hasTrace ? Effect.makeSpan(command, Tracing.spanOptions(command)) : Effect.undefined,
       (span) => ({ span, end: publish(command, false) })
     )
-    return Effect.acquireUseRelease(begin, () => request, ({ end, span }, exit) => {
+    return Effect.acquireUseRelease(start, () => request, ({ end, span }, exit) => {
       const failure = Exit.isFailure(exit) ? failureOf(exit.cause) : undefined
       end(failure)
       return span === undefined ? Effect.void : endSpan(span, failure)
@@ -97,7 +106,10 @@ export const traced = <A, E extends Tagged, R>(
   })
 
 /** `Effect.withSpan` would give the tracer the result. */
-const endSpan = (span: Tracer.Span, failure: Tracing.Failure | undefined): Effect.Effect<void> =>
+export const endSpan = (
+  span: Tracer.Span,
+  failure: Tracing.Failure | undefined
+): Effect.Effect<void> =>
   Effect.map(
     Effect.zip(References.TracerTimingEnabled, Clock.currentTimeNanos),
     ([isTimed, nanos]) =>

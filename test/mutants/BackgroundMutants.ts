@@ -70,5 +70,14 @@ export const mutants: ReadonlyArray<Mutant> = [
       file: "promise/CallLimits.test.ts",
       name: "getOrSet ends the timer of maxWait before it computes"
     }
+  },
+  {
+    id: "BG14",
+    title: "A caller with refreshWait falls back on the stale value that it saw before its wait",
+    source: "analysis",
+    application: "clients",
+    file: "access/loading/Loader.ts",
+    find: "this.#judge(slot, sighting)",
+    replace: "this.#judge(slot, (slot as { first?: Sighting }).first ??= sighting)"
   }
 ]

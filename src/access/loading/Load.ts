@@ -18,6 +18,8 @@ export class Load<Flight> implements Loading.Load {
   readonly prefix: string
   flights: ReadonlyArray<Flight>
   state: "Running" | "Overdue" | "Kept" | "Abandoned" | "Ended" = "Running"
+  /** Its duration, once the source has answered. */
+  millis: number | undefined
   abort: (() => void) | undefined
   cancelAlarm: Cancel | undefined
   readonly #review: (load: Load<Flight>) => void

@@ -6,7 +6,7 @@ import { Cause, Exit } from "effect"
 import type { Cancel } from "../Access.js"
 import type { Event } from "./Flight.js"
 import type { Caller, Flight } from "./Lines.js"
-import { hasCallers, hostOf, report, waitsFor } from "./Lines.js"
+import { failsCallers, hasCallers, hostOf, report, waitsFor } from "./Lines.js"
 import { Load } from "./Load.js"
 import { SLOW_REFRESH } from "./Mishap.js"
 import type { Cluster, Definition, Values } from "./Ports.js"
@@ -184,7 +184,8 @@ export class Loads {
     const beganAtNanos = this.#cluster.nowNanos()
     const answer = (values: Values): void => {
       if (!this.#end(load, "Ended")) return
-      meter("loadSeconds", Number(this.#cluster.nowNanos() - beganAtNanos) / 1e9)
+      load.millis = Number(this.#cluster.nowNanos() - beganAtNanos) / 1e6
+      meter("loadSeconds", load.millis / 1_000)
       if (Exit.isFailure(values)) {
         return this.#cluster.turns.later(() => this.#fail(flights, values))
       }
@@ -211,7 +212,7 @@ export class Loads {
     this.#definition.meter("loadErrors", 1)
     const [first] = flights as [Flight]
     this.#parts.checkIds(flights)
-    if (!flights.some(hasCallers)) {
+    if (!flights.some(failsCallers)) {
       report(first, isRevalidation(first) ? "NotRefreshed" : "NotLoaded", cause)
     }
     for (const flight of flights) {

@@ -3,8 +3,10 @@
  * value whose load began before that invalidation. In its own process, that also holds for an
  * invalidation that has failed. A refresh counts as an invalidation of its key, and as a failed one
  * if an error was reported. Without `staleFor`, no load begins after its call. And what a call has
- * loaded in a database transaction goes to no other call.
+ * loaded in a database transaction goes to no other call. With `refreshWait`, a stale value must
+ * also have survived the invalidations that returned during the wait.
  */
+import type { Call } from "../../access/loading/Ports.js"
 import type { Invalidation } from "../../access/loading/Unsent.js"
 import type { Key } from "../../contract/Key.js"
 import type { World } from "../engine/World.js"
@@ -40,6 +42,8 @@ export interface Asker {
   readonly maxAgeMillis: number
   readonly transaction?: number | undefined
 }
+
+type Check = (wanted: Key, value: Loaded) => void
 
 const concerns = (invalidation: Invalidation, { key, tags }: Loaded): boolean =>
   invalidation._tag === "Prefix" ||
@@ -86,8 +90,21 @@ export class LoadOracle {
     )
   }
 
+  /** For one call. A key that gives up its reload counts as asked for at that moment. */
+  fallbacks(asker: Asker): { readonly note: NonNullable<Call["note"]>; readonly check: Check } {
+    const checks = new Map<Key, Check>()
+    return {
+      note: (key, outcome) => {
+        if (outcome === undefined) checks.set(key, this.asked(asker))
+        // A key that is loaded after all has no fallback.
+        else if (outcome !== "stale" && outcome !== "hit") checks.delete(key)
+      },
+      check: (wanted, value) => checks.get(wanted)?.(wanted, value)
+    }
+  }
+
   /** Call the result with each value. */
-  asked(asker: Asker, isRefresh = false): (wanted: Key, value: Loaded) => void {
+  asked(asker: Asker, isRefresh = false): Check {
     const fromMicros = this.#world.nowMicros - 1_000 * asker.maxAgeMillis * SLOWEST_CLOCK
     const known = this.#ended.filter(({ failedIn, micros }) =>
       failedIn === undefined ? micros <= fromMicros : failedIn === asker.process

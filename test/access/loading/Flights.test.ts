@@ -31,7 +31,7 @@ it("a caller that arrives after a lookup was sent does not get its result", () =
       arrival: ++flights.arrivals,
       dependents: new Set(),
       waiters: new Set(),
-      served: (_: Key, copy: () => unknown) => served.push([name, copy()])
+      served: ({ copy }: { copy: () => unknown }) => served.push([name, copy()])
     }
     flights.join(caller as never, KEY, 1, undefined)
   }
