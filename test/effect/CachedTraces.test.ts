@@ -51,7 +51,7 @@ describe.each(["embedded", "a client"])("the channel raftcache:cached, %s", (kin
     const now = () => clock.nowMillis
     const cache = await (kind === "embedded" ? openMemory({ now }) : connect(await serve(now)))
     onTestFinished(cache.close)
-    const load = vi.fn(async (_: string) => "secret")
+    const load = vi.fn<(id: string) => Promise<string>>(async () => "secret")
     const rows = cache.cached({ ...OPTIONS, staleFor: "1d", load })
     return { ...listen(), cache, clock, load, rows }
   }

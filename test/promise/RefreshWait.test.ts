@@ -190,7 +190,9 @@ describe("getMany", () => {
 
   it("reloads in one batch, and loads the ids that were invalidated in another", () =>
     withStaleValues(async ({ make, other }) => {
-      const loadMany = vi.fn(async (ids: Array<number>) => new Map(ids.map((id) => [id, "new"])))
+      const loadMany = vi.fn<(ids: Array<number>) => Promise<Map<number, string>>>(async (ids) =>
+        new Map(ids.map((id) => [id, "new"]))
+      )
         .mockImplementationOnce(async () => (await other.invalidateTags(["all"]), failing()))
       expect(await make({ loadMany }).getMany([1, 2, 3])).toEqual(["new", "new", "new"])
       expect(loadMany.mock.calls.map(([ids]) => ids)).toEqual([[1, 2, 3], [1, 2, 3]])
