@@ -99,6 +99,16 @@ describe("a caller that finds a stale value", () => {
       expect(await timed(rows.get(1))).toBe("new after 1 s")
     }))
 
+  it("also waits if all places for background refreshes are taken", () =>
+    withStaleValues(async ({ load, make, other, rows }) => {
+      load.mockImplementation((id) => after(id === 1 ? 1_000 : 60_000))
+      await rows.getMany(Array.from({ length: REVALIDATION_LOADS }, (_, at) => at + 2))
+      // The key is written during the wait, and is still stale.
+      await make({ ttl: 1, load: () => after(200, "outdated"), refreshWait: 0 }, other).get(1)
+      await after(100)
+      expect(await rows.get(1)).toBe("new")
+    }, { count: REVALIDATION_LOADS + 1 }))
+
   it("also waits within another load", () =>
     withStaleValues(async ({ make, rows }) => {
       expect(await make({ prefix: "outer:", load: (id) => rows.get(id) }).get(1)).toBe("new")
@@ -182,6 +192,12 @@ describe("getMany", () => {
       expect(await timed(rows.getMany([1, 2]))).toBe("old,new after 1 s")
     }))
 
+  it("keeps a fallback if the late reload fails while another id still loads", () =>
+    withStaleValues(async ({ load, rows }) => {
+      load.mockImplementation((id) => id === 1 ? after(2_000).then(failing) : after(4_000))
+      expect(await timed(rows.getMany([1, 4]))).toBe("old,new after 4 s")
+    }))
+
   it("fails for a missing id", () =>
     withStaleValues(async ({ load, rows }) => {
       load.mockImplementation(failing)
@@ -204,6 +220,16 @@ describe("getMany", () => {
       const ids = Array.from({ length: count }, (_, at) => at + 1)
       expect(new Set(await rows.getMany(ids))).toEqual(new Set(["new"]))
       expect(load).toHaveBeenCalledTimes(count)
+    }, { count })
+  })
+
+  it("does not wait again for any of these reloads just after they have failed", () => {
+    const count = 3 * REVALIDATION_LOADS
+    return withStaleValues(async ({ load, rows }) => {
+      const ids = Array.from({ length: count }, (_, at) => at + 1)
+      load.mockImplementation(failing)
+      const distinct = () => timed(rows.getMany(ids).then((values) => [...new Set(values)]))
+      expect([await distinct(), await distinct()]).toEqual(["old after 1 s", "old after 0 s"])
     }, { count })
   })
 })
