@@ -28,6 +28,10 @@ const { values: flags } = parseArgs({
 })
 
 const ROUND_MILLIS = 350
+
+/** The code that runs once for each batch needs thousands of batches before it is compiled. */
+const WARM_ROUNDS = 4
+
 const NAME_COLUMNS = 36
 
 const loopOfPeer = async (call, next) => {
@@ -48,18 +52,19 @@ const measure = async (nodes, loop, call, callers) => {
   return [rate, (user + system) / count, (microsOf(nodes) - before) / count]
 }
 
-/** The sides take turns. The first round only warms them up. */
+/** The sides take turns. The first rounds only warm them up. */
 const compare = async (nodes, loop, { callers, name, own, peer, prepare }) => {
   await prepare?.()
   const rounds = []
-  while (rounds.length <= Number(flags.rounds)) {
+  while (rounds.length < WARM_ROUNDS + Number(flags.rounds)) {
     const [theirs, ours] = [
       await measure(nodes, loopOfPeer, peer, callers),
       await measure(nodes, loop, own, callers)
     ]
     rounds.push([...ours, ...theirs, ours[0] / theirs[0]])
   }
-  const cell = (digits, at) => median(rounds.slice(1).map((round) => round[at])).toFixed(digits)
+  const cell = (digits, at) =>
+    median(rounds.slice(WARM_ROUNDS).map((round) => round[at])).toFixed(digits)
   console.log(row(`${name}, ${callers}`.padEnd(NAME_COLUMNS), [0, 1, 1, 0, 1, 1, 2].map(cell)))
 }
 
