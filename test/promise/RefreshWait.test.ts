@@ -1,7 +1,7 @@
 /** The option `refreshWait`. In virtual time, so the durations are exact. */
 import { Effect, ManagedRuntime } from "effect"
 import { describe, expect, it, vi } from "vitest"
-import { REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.js"
+import { REVALIDATION_KEYS, REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.js"
 import { RaftCache as ForEffect } from "../../src/index.js"
 import type { CachedOptions, RaftCache } from "../../src/promise/index.js"
 import { connect, openMemory } from "../../src/promise/index.js"
@@ -26,12 +26,20 @@ const timed = async (call: Promise<unknown>): Promise<string> => {
 type Options = Partial<CachedOptions<number, string | undefined>>
 
 const setUp = async (cluster: Cluster, cache: RaftCache, other: RaftCache, ids: Array<number>) => {
-  const load = vi.fn<(id: number) => Promise<string>>(async () => "old")
+  const load = vi.fn<(id: number, context: { signal: AbortSignal }) => Promise<string>>(async () =>
+    "old"
+  )
   const errors: Array<string> = []
   const onError = (error: unknown) => errors.push((error as Error).message)
   const make = (options: Options = {}, on = cache) =>
     on.cached<number, string | undefined>(
-      { ...OPTIONS, load: (id) => load(id), tags: () => ["all"], onError, ...options }
+      {
+        ...OPTIONS,
+        load: (id, context) => load(id, context),
+        tags: () => ["all"],
+        onError,
+        ...options
+      }
     )
   await make({}, other).getMany(ids)
   await after(31_000)
@@ -39,8 +47,10 @@ const setUp = async (cluster: Cluster, cache: RaftCache, other: RaftCache, ids: 
   return { cache, cluster, errors, load, make, other, rows: make() }
 }
 
+type Setting = Awaited<ReturnType<typeof setUp>>
+
 const withStaleValues = (
-  test: (setting: Awaited<ReturnType<typeof setUp>>) => Promise<void>,
+  test: (setting: Setting) => Promise<void>,
   { count = 3, isNear = false } = {}
 ) =>
   simulate({ seeds: 1, nodes: 1, faults: [], timeLimit: "1h" }, async (cluster) => {
@@ -99,7 +109,7 @@ describe("a caller that finds a stale value", () => {
       expect(await timed(rows.get(1))).toBe("new after 1 s")
     }))
 
-  it("also waits if all places for background refreshes are taken", () =>
+  it("also waits while more reloads run than otherwise would in the background", () =>
     withStaleValues(async ({ load, make, other, rows }) => {
       load.mockImplementation((id) => after(id === 1 ? 1_000 : 60_000))
       await rows.getMany(Array.from({ length: REVALIDATION_LOADS }, (_, at) => at + 2))
@@ -177,6 +187,43 @@ describe.each([
         expect(await call).toBe(expected)
       })
   )
+
+  it("if its reload hangs, and the caller then waits no longer than maxWait for that", () =>
+    withStaleValues(async ({ load, make, other }) => {
+      load.mockImplementationOnce(() => new Promise(() => {}))
+      const call = make({ maxWait: "5s" }).get(1)
+      await after(500)
+      await invalidate(other)
+      expect(await Promise.race([call, after(10_000, "still waiting")])).toBe("new")
+    }))
+})
+
+describe("callers that give up on a slow source abort no load, which each would begin again", () => {
+  const slowDown = (load: Setting["load"]) => {
+    const aborted: Array<number> = []
+    load.mockImplementation((id, { signal }) => {
+      signal.addEventListener("abort", () => aborted.push(id))
+      return after(8_000)
+    })
+    return aborted
+  }
+
+  it("with many keys", () => {
+    const count = 2 * REVALIDATION_LOADS
+    return withStaleValues(async ({ load, make }) => {
+      const [aborted, rows] = [slowDown(load), make({ refreshWait: 100 })]
+      const ids = Array.from({ length: count }, (_, at) => at + 1)
+      for (let round = 0; round < 3; round++) await Promise.all(ids.map((id) => rows.get(id)))
+      expect([aborted, load.mock.calls.length]).toEqual([[], count])
+    }, { count })
+  })
+
+  it("beyond the limit on keys, where the reload waits for a place", () =>
+    withStaleValues(async ({ load, make }) => {
+      const [aborted, rows] = [slowDown(load), make({ refreshWait: 100 })]
+      await rows.getMany(Array.from({ length: REVALIDATION_KEYS }, (_, at) => at + 2))
+      expect([await rows.get(1), aborted.includes(1)]).toEqual(["old", false])
+    }, { count: REVALIDATION_KEYS + 1 }))
 })
 
 describe("getMany", () => {

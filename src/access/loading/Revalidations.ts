@@ -5,6 +5,7 @@
  */
 import type { Key } from "../../contract/Key.js"
 import type { Caller, Flight } from "./Lines.js"
+import type { Definition } from "./Ports.js"
 
 export const REVALIDATION_LOADS = 100
 export const REVALIDATION_KEYS = 10_000
@@ -25,20 +26,25 @@ export interface Stale {
 
 export class Revalidations {
   readonly #loadsMany: boolean
+  readonly #loadsLimit: number
   /** The number of flights of each load. */
   readonly #loads = new Map<Caller | Flight, number>()
   readonly #overdue = new Set<Caller | Flight>()
   #keys = 0
   #waiting = new Map<Key, Stale>()
 
-  constructor(loadsMany: boolean) {
+  constructor(
+    { loadsMany, refreshWaitMillis }: Pick<Definition, "loadsMany" | "refreshWaitMillis">
+  ) {
     this.#loadsMany = loadsMany
+    // Callers wait for such reloads as for misses, whose loads have no limit either.
+    this.#loadsLimit = refreshWaitMillis ? Infinity : REVALIDATION_LOADS
   }
 
   admits(caller: Caller): boolean {
     const { size } = this.#loads
     return this.#keys < REVALIDATION_KEYS &&
-      (this.#loads.has(caller) || size < REVALIDATION_LOADS ||
+      (this.#loads.has(caller) || size < this.#loadsLimit ||
         size - this.#overdue.size < SPARE_LOADS)
   }
 
@@ -46,6 +52,10 @@ export class Revalidations {
     if (this.#waiting.set(stale.key, stale).size < WAITING_KEYS) return
     const oldest = [...this.#waiting].sort(([, one], [, other]) => one.revision - other.revision)
     this.#waiting = new Map(oldest.slice(0, WAITING_KEYS / 2))
+  }
+
+  isWaiting(key: Key): boolean {
+    return this.#waiting.has(key)
   }
 
   /** Takes those that wait, as long as there are places for them. */

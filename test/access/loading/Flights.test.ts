@@ -43,7 +43,7 @@ it("a caller that arrives after a lookup was sent does not get its result", () =
 })
 
 it("of more stale keys than can wait, each gets its turn", () => {
-  const revalidations = new Revalidations(false)
+  const revalidations = new Revalidations({ loadsMany: false })
   const revisions = Array.from({ length: 3 * WAITING_KEYS }, () => 0)
   for (let visit = 1; visit <= 6; visit++) {
     for (const [id, revision] of revisions.entries()) {
