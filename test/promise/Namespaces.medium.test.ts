@@ -196,6 +196,7 @@ describe("two namespaces", () => {
 describe("in a namespace, command", () => {
   it.each([
     ["RPUSH list a", "BLPOP none list 1", ["list", "a"]],
+    ["RPUSH list a", "COPY list db", 1],
     ["RPUSH list a", "LMPOP 1 list LEFT", ["list", ["a"]]],
     ["ZADD set 1 a", "BZPOPMIN set 1", ["set", "a", "1"]],
     ["XADD log 1-1 a b", "XREAD STREAMS log 0", [["log", [["1-1", ["a", "b"]]]]]],
@@ -220,6 +221,8 @@ describe("in a namespace, command", () => {
     ["FLUSHALL", "Use keys.deletePrefix"],
     ["FLUSHDB", "Use keys.deletePrefix"],
     ["SORT a BY w:*", "Leave out the patterns"],
+    ["MOVE a 1", "only in database 0"],
+    ["COPY a b REPLACE DB 1", "only in database 0"],
     ["SCRIPT FLUSH", "Use a cache without a namespace"]
   ])("refuses %s", async (line, remedy) => {
     await using cache = await openMemory({ namespace: "shop:" })
@@ -242,6 +245,13 @@ it.each(["", "shop", "shop:pr-7:", ":", "raftcache:", "undefined:", "sh*p:", " s
     expect(connect({ at: "127.0.0.1:1", wait: false, namespace })).rejects
       .toMatchObject({ code: "Invalid", message: expect.stringContaining(`as in "shop:"`) })
 )
+
+it("a key that is too long with its namespace is refused as such", async () => {
+  const { shop } = await applications()
+  const key = "k".repeat(64 * 1024)
+  await expect(shop.getOrSet(key, () => "", { ttl: "1m" })).rejects.toThrow("the key is longer")
+  await expect(shop.keys.deletePrefix(key)).rejects.toThrow("the key is longer")
+})
 
 it("a layer has a namespace, in which layerRedis is refused", async () => {
   const { admin, at } = await applications()

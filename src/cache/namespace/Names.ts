@@ -14,7 +14,7 @@ import { COMMAND_TOO_LONG, KEY_TOO_LONG } from "../../contract/LoggedRequest.js"
 import type { Namespace } from "../../contract/Namespace.js"
 import { keyFrom, keyIn } from "../../contract/Namespace.js"
 import * as Signatures from "../../contract/Signatures.js"
-import { keyAt } from "../../contract/Words.js"
+import { keyAt, matches } from "../../contract/Words.js"
 
 /** A request that cannot be made in a namespace. The message begins with an error code. */
 export class Refusal extends Error {}
@@ -26,6 +26,7 @@ const REMEDIES: ReadonlyArray<readonly [commands: RegExp, remedy: string]> = [
   [/^(scan|keys|randomkey|dbsize)$/, "Use keys.withPrefix or keys.size"],
   [/^flush/, "Use keys.deletePrefix"],
   [/^sort/, "Leave out the patterns of BY and GET"],
+  [/^(move|copy)$/, "A namespace has keys only in database 0"],
   [/^/, "Use a cache without a namespace for it"]
 ]
 
@@ -34,6 +35,10 @@ const beyond = (command: string): Refusal => {
   const name = command.toUpperCase().replace("|", " ")
   return new Refusal(`ERR ${name} would reach beyond the namespace. ${remedy}`)
 }
+
+/** Deleting the namespace would miss a key in another database. */
+const leavesDatabase = (command: string, words: Command.Words): boolean =>
+  command === "move" || (command === "copy" && words.slice(3).some((word) => matches(word, "db")))
 
 /** The commands whose reply begins with a key, and those for which each of its items does. */
 const POPS = /^(b[lr]pop|b?[lz]mpop|bzpop(min|max))$/
@@ -79,6 +84,7 @@ export class Names {
     const command = Signatures.find(given)!
     if (command.name === "publish") return given.with(1, this.channel(given[1]!))
     if (!namesAllKeys(command, given) && !HARMLESS.has(command.name)) throw beyond(command.name)
+    if (leavesDatabase(command.name, given)) throw beyond(command.name)
     const words = [...given]
     const name = command.kind === "Read" ? this.key : this.#written
     for (const at of indexesOf(command, given)) words[at] = Key.toBytes(name(keyAt(given, at)))
@@ -97,7 +103,8 @@ export class Names {
     if (!Array.isArray(reply)) return reply
     const shortened = (list: Reply<boolean>): Reply<boolean> => {
       const [key, ...rest] = list as [string | Uint8Array, ...Array<Reply<boolean>>]
-      return [key.slice(this.namespace.length), ...rest]
+      const short = keyFrom(this.namespace, typeof key === "string" ? key : Key.fromBytes(key))!
+      return [typeof key === "string" ? short : Key.toBytes(short), ...rest]
     }
     if (POPS.test(command)) return shortened(reply)
     return STREAM_READS.test(command) ? reply.map(shortened) : reply
@@ -108,6 +115,7 @@ export class Names {
     return text.startsWith("NOGROUP ") ? text.replace(`'${this.namespace}`, "'") : text
   }
 
+  /** Like `key`, but throws a `Refusal` if the name is too long for the log. */
   readonly #written = (name: string): Key.Key => {
     const key = this.key(name)
     if (key.length > Key.LIMIT_BYTES) throw new Refusal(KEY_TOO_LONG)
@@ -117,11 +125,12 @@ export class Names {
   #batched(given: Batched): Batched {
     switch (given._tag) {
       case "TakeLease":
+        this.#written(LeaseNames.keyOf(given.name))
         return { ...given, name: this.lease(given.name) }
       case "Fill":
         return { ...given, key: this.#written(given.key), tags: given.tags.map(this.#written) }
       case "ShareClaim":
-        return { ...given, key: this.key(given.key) }
+        return { ...given, key: this.#written(given.key) }
     }
   }
 
@@ -141,7 +150,7 @@ export class Names {
       case "Batch":
         return { ...given, commands: given.commands.map((each) => this.#batched(each)) }
       case "EndClaims":
-        return { ...given, prefix: this.key(given.prefix) }
+        return { ...given, prefix: this.#written(given.prefix) }
       case "RenewLeases":
       case "YieldClaims":
         return given
