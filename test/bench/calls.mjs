@@ -30,6 +30,7 @@ const { values: flags } = parseArgs({
 const ROUND_MILLIS = 350
 
 /** The code that runs once for each batch needs thousands of batches before it is compiled. */
+const WARM_MILLIS = 3_000
 const WARM_ROUNDS = 4
 
 const NAME_COLUMNS = 36
@@ -42,10 +43,10 @@ const microsOf = (nodes) =>
   nodes.reduce((sum, { program }) => sum + 1e6 * processorSeconds(program), 0)
 
 /** Calls per second, and microseconds of this process and of the nodes for each call. */
-const measure = async (nodes, loop, call, callers) => {
+const measure = async (nodes, loop, call, callers, millis = ROUND_MILLIS) => {
   const [before, cpu, began] = [microsOf(nodes), process.cpuUsage(), performance.now()]
   let count = 0
-  const next = () => performance.now() - began < ROUND_MILLIS ? count++ : undefined
+  const next = () => performance.now() - began < millis ? count++ : undefined
   await Promise.all(Array.from({ length: callers }, () => loop(call, next)))
   const { system, user } = process.cpuUsage(cpu)
   const rate = 1_000 * count / (performance.now() - began)
@@ -99,7 +100,14 @@ const run = async (api, place) => {
     row(title, ["calls/s", "own µs", "nodes µs", "ioredis", "own µs", "nodes µs", "ratio"])
   )
   const early = []
-  for (const each of rowsOf(redis, opened, early)) {
+  const rows = [...rowsOf(redis, opened, early)]
+  for (
+    const { own, peer } of rows.filter(({ name }) => name === "get" || name === "set").slice(0, 2)
+  ) {
+    await measure(nodes, loopOfPeer, peer, 5, WARM_MILLIS)
+    await measure(nodes, opened.loop, own, 5, WARM_MILLIS)
+  }
+  for (const each of rows) {
     if (new RegExp(flags.only).test(`${each.name}, ${each.callers}`)) {
       await compare(nodes, opened.loop, each)
     }
