@@ -267,7 +267,7 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
     [
       "concurrent background refreshes of stale values, per cache and process",
       `${Revalidations.REVALIDATION_LOADS} loads and ${number(Revalidations.REVALIDATION_KEYS)} ` +
-      `keys. If loads hang for longer than \`maxWait\`, ${Revalidations.SPARE_LOADS} other ` +
+      `keys; with \`refreshWait\`, any number of loads. If loads hang for longer than \`maxWait\`, ${Revalidations.SPARE_LOADS} other ` +
       `loads can still run, within the limit on keys`,
       `the stale value is returned, and its refresh is queued. When ${
         number(Revalidations.WAITING_KEYS)

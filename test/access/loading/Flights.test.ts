@@ -31,6 +31,7 @@ it("a caller that arrives after a lookup was sent does not get its result", () =
       arrival: ++flights.arrivals,
       dependents: new Set(),
       waiters: new Set(),
+      hasFallback: () => false,
       served: ({ copy }: { copy: () => unknown }) => served.push([name, copy()])
     }
     flights.join(caller as never, KEY, 1, undefined)
