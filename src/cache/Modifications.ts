@@ -67,7 +67,7 @@ interface Attempt {
 }
 
 /** The callers that wait for one key. */
-class Line {
+export class Line {
   readonly #requests: Requests.Requests
   readonly #key: Key
   readonly #onEmpty: () => void
@@ -232,17 +232,13 @@ class Line {
   }
 }
 
-/** By cache, and by key. */
-const linesOf = new WeakMap<Requests.Requests, Map<Key, Line>>()
-
 const join = (requests: Requests.Requests, key: Key, caller: Caller): Pending<WriteError> => {
-  const { gate, lifetime, loading, local } = requests
+  const { gate, lifetime, loading, local, modifyLines: lines } = requests
   const refusal = lifetime.end ? { reason: "Stopping" as const } : gate.refusal(caller.mode)
   if (refusal !== undefined) {
     loading.afterIo(() => caller.fail(CacheError.unavailable(refusal)))
     return { cancel: () => {}, late: () => Requests.late(local?.node) }
   }
-  const lines = linesOf.get(requests) ?? linesOf.set(requests, new Map()).get(requests)!
   if (!lines.has(key)) lines.set(key, new Line(requests, key, () => lines.delete(key)))
   return lines.get(key)!.add(caller)
 }

@@ -6,9 +6,9 @@
  *
  * Commands, queries and answers are bytes, and are compared byte by byte.
  */
+import type { NodeStore } from "../access/node/LocalStore.js"
 import type { StepsTo } from "../base/Steps.js"
 import type { Settings } from "../kv/store/MemoryPolicy.js"
-import type { Store } from "../kv/store/Store.js"
 import type {
   Chore,
   Comparable,
@@ -19,6 +19,9 @@ import type {
   Urgency
 } from "../service/StateMachine.js"
 import type { Mark } from "./engine/Marks.js"
+
+/** The manual shows the type by this name. */
+interface Store extends NodeStore {}
 
 /** A command in the log. */
 export interface Committed {

@@ -6,7 +6,7 @@ import { Effect, Exit, Layer, ManagedRuntime, Scope } from "effect"
 import { Redis } from "effect/persistence/Redis"
 import { afterEach, expect, it, onTestFinished, vi } from "vitest"
 import { LeaseKeeper } from "../../src/access/leases/LeaseKeeper.js"
-import * as Audience from "../../src/access/node/Audience.js"
+import { Audience } from "../../src/access/node/Audience.js"
 import { layerRedis, Lease, Messages, RaftCache } from "../../src/index.js"
 import { Leases } from "../../src/kv/leases/Leases.js"
 import { serve } from "../entrances/Connected.js"
@@ -182,12 +182,12 @@ it.for(Object.entries(subscribers))(
   "%s leaves no subscription if it is interrupted",
   async ([, subscribe]) => {
     const run = await start()
-    const listen = vi.spyOn(Audience, "listen")
+    const listen = vi.spyOn(Audience.prototype, "listen")
     const interruption = new AbortController()
     const interrupted = run(subscribe("abandoned"), interruption.signal)
     interruption.abort()
     expect([await interrupted, await run(subscribe("later"))]).toEqual([false, true])
-    expect(listen.mock.calls.map(([, channel]) => Buffer.from(channel as Uint8Array).toString()))
+    expect(listen.mock.calls.map(([channel]) => Buffer.from(channel as Uint8Array).toString()))
       .toEqual(["later"])
   }
 )

@@ -80,6 +80,13 @@ describe.each([
     expect(await counters.get("a")).toBe(5)
   })
 
+  it("share no write with the calls of a cache that is made to fail", async () => {
+    const { cache, counters } = await start()
+    const unsure = countersOf(failing(cache, "UnknownOutcome"))
+    const calls = [counters, unsure, counters].map((each) => outcomeOf(each.modify("a", next)))
+    expect(await Promise.all(calls)).toEqual([1, "UnknownOutcome", 2])
+  })
+
   it("all end when the cache is closed", async () => {
     const { cache, counters } = await start()
     const calls = Promise.all(times(5, () => outcomeOf(counters.modify("a", next))))

@@ -9,7 +9,6 @@ import * as EncodedReply from "../../contract/replies/EncodedReply.js"
 import { keyAt } from "../../contract/Words.js"
 import * as CommandTable from "../../kv/CommandTable.js"
 import type { Reach } from "../../kv/store/Events.js"
-import type { Store } from "../../kv/store/Store.js"
 import type { PeerSubscriptions } from "../../service/Endpoints.js"
 import type { Kind } from "../../wire/SubscriptionCounts.js"
 
@@ -19,7 +18,7 @@ const REACHES: Readonly<Record<string, Reach>> = { publish: "channel", spublish:
 export const reachOf = (words: Words): Reach | undefined =>
   REACHES[CommandTable.find(words)?.name ?? ""]
 
-class Headcount implements PeerSubscriptions {
+export class Headcount implements PeerSubscriptions {
   /** By name. The typed API subscribes only to channels. */
   readonly #own: Readonly<Record<Kind | "typed", Map<string, number>>> = {
     channel: new Map(),
@@ -71,8 +70,3 @@ class Headcount implements PeerSubscriptions {
     return kind === "channel" ? this.#own.typed.get(name) ?? 0 : 0
   }
 }
-
-const byStore = new WeakMap<Store, Headcount>()
-
-export const of = (store: Store): Headcount =>
-  byStore.get(store) ?? byStore.set(store, new Headcount()).get(store)!

@@ -12,8 +12,8 @@ import type { Store } from "../../kv/store/Store.js"
 import type { Node, ReadMode } from "../../node/Node.js"
 import * as Log from "../../raft/Log.js"
 import type { Access, Answer, Cancel, Fetch, Fetched, Query, Results } from "../Access.js"
-import { listen } from "./Audience.js"
 import * as Feeds from "./Feeds.js"
+import type { NodeStore } from "./LocalStore.js"
 import * as Queries from "./Queries.js"
 import * as StoreReads from "./StoreReads.js"
 
@@ -127,14 +127,14 @@ const loggedNow = (node: Source): (index: number) => boolean => {
  * Waits, like a read, until this node has applied the messages that were published earlier. If the
  * read is refused, the subscription begins nevertheless, without the entries that the log had.
  */
-const subscribe = (node: Source, store: Store): Access["subscribe"] => (wanted, subscriber) => {
+const subscribe = (node: Source, store: NodeStore): Access["subscribe"] => (wanted, subscriber) => {
   const isUrgent = subscriber.isUrgent === true
   let isCancelled = false
   let cancel: Cancel | undefined
   node.read(({ _tag }) => {
     if (isCancelled) return
     const isOld = _tag === "Refused" || isUrgent ? loggedNow(node) : () => false
-    cancel = listen(store, wanted, {
+    cancel = store.audience.listen(wanted, {
       published: (message) => {
         if (!isOld(message.index)) subscriber.message(message.payload)
       },
@@ -152,14 +152,14 @@ const subscribe = (node: Source, store: Store): Access["subscribe"] => (wanted, 
 export const tokensOf = ({ leases }: Store, process: number): ReadonlyMap<number, number> =>
   new Map(Array.from(leases.requestsOf(process), ({ number, token }) => [number, token]))
 
-const watchLeases = (store: Store): Access["watchLeases"] => (process, watcher) =>
-  listen(store, process, {
+const watchLeases = (store: NodeStore): Access["watchLeases"] => (process, watcher) =>
+  store.audience.listen(process, {
     leased: ({ number, token }, isOver) => watcher.changed(number, token, isOver),
     isRenewing: watcher.isRenewing,
     skipped: () => watcher.listed(tokensOf(store, process), store.history?.lastIndex ?? 0)
   })
 
-export const make = (node: Source, store: Store): Access => ({
+export const make = (node: Source, store: NodeStore): Access => ({
   write: write(node, store),
   read: read(node, store),
   readCommand: readCommand(node, store),

@@ -3,7 +3,6 @@
  * test.
  */
 import { Clock, Context, Effect, Layer, Option, Result } from "effect"
-import * as Headcount from "../../access/node/Headcount.js"
 import * as LocalStore from "../../access/node/LocalStore.js"
 import * as Wakeups from "../../access/Wakeups.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
@@ -106,7 +105,7 @@ export const layer = (
       const store = yield* LocalStore.LocalStore
       // A simulated node has no endpoints.
       const endpoints = yield* Effect.serviceOption(Endpoints)
-      if (Option.isSome(endpoints)) Headcount.of(store).join(endpoints.value.subscriptions)
+      if (Option.isSome(endpoints)) store.headcount.join(endpoints.value.subscriptions)
       const requests = yield* NodeRequests.make(node, store, settings, yield* clock)
       const monitor = yield* Monitor.current
       const cache = RaftCache.of({

@@ -2,64 +2,29 @@
  * Tells a client when keys change that its near cache has fetched (client/NearCache.ts). The
  * clients of a node share one table, so a write costs nothing for those that have not read its key.
  */
-import { limitsOf, TrackingTable } from "../../access/node/TrackingTable.js"
+import type { NodeStore } from "../../access/node/LocalStore.js"
 import type { Key } from "../../contract/Key.js"
-import type { Observer } from "../../kv/store/Events.js"
-import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"
 import type { ReplyQueue } from "./ReplyQueue.js"
 
 /** If one entry changes keys of a client whose names are longer together, all are invalidated. */
 export const NAMES_LIMIT_BYTES = 1024 * 1024
 
-/** Observes the store while any of its clients tracks keys. */
-class Trackers implements Observer {
-  readonly table: TrackingTable<Invalidations>
-  readonly clients = new Set<Invalidations>()
-  /** Those that have something to send when the entry ends. */
-  readonly due = new Set<Invalidations>()
-
-  constructor({ shares }: Store) {
-    this.table = new TrackingTable(limitsOf(shares))
-  }
-
-  readonly touched = (key: Key): void => {
-    for (const client of this.table.take(key)) client.add(key)
-  }
-
-  readonly cleared = (): void => {
-    this.table.clear()
-    for (const client of this.clients) client.invalidateAll()
-  }
-
-  readonly applied = (): void => {
-    for (const client of this.due) client.send()
-  }
-}
-
-const byStore = new WeakMap<Store, Trackers>()
-
-/** What the node with this store tracks for near caches. */
-export const trackersOf = (store: Store): Trackers => {
-  if (!byStore.has(store)) byStore.set(store, new Trackers(store))
-  return byStore.get(store)!
-}
-
 export class Invalidations {
-  readonly #store: Store
+  readonly #store: NodeStore
   readonly #replies: ReplyQueue
-  readonly #trackers: Trackers
+  readonly #trackers: NodeStore["trackers"]
   readonly #namesLimitBytes: number
   #keys: Array<Key> = []
   #namesBytes = 0
   /** Whether the client may have cached anything. */
   #isCaching = false
 
-  constructor(store: Store, replies: ReplyQueue, namesLimitBytes = NAMES_LIMIT_BYTES) {
+  constructor(store: NodeStore, replies: ReplyQueue, namesLimitBytes = NAMES_LIMIT_BYTES) {
     this.#namesLimitBytes = namesLimitBytes
     this.#store = store
     this.#replies = replies
-    this.#trackers = trackersOf(store)
+    this.#trackers = store.trackers
   }
 
   /** Called right after the reply that shows these keys. */

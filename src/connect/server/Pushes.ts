@@ -1,12 +1,11 @@
 /** The feeds, subscriptions and watches of leases that one client has open on a node. */
 import type { Access, Cancel, Feed, Freshness, Start } from "../../access/Access.js"
-import * as Audience from "../../access/node/Audience.js"
+import type { NodeStore } from "../../access/node/LocalStore.js"
 import * as NodeAccess from "../../access/node/NodeAccess.js"
 import type { Key } from "../../contract/Key.js"
 import type { Rights } from "../../kv/acl/Permissions.js"
 import type { Change } from "../../kv/store/ChangeReader.js"
 import type { Position } from "../../kv/store/MessageHistory.js"
-import type { Store } from "../../kv/store/Store.js"
 import * as Protocol from "../Protocol.js"
 import * as Authorization from "./Authorization.js"
 import type { Invalidations } from "./Invalidations.js"
@@ -41,7 +40,7 @@ export class Pushes {
   /** The process whose leases the client has asked to watch last, which is its own. */
   process: number | undefined
   readonly #access: Access
-  readonly #store: Store
+  readonly #store: NodeStore
   readonly #replies: ReplyQueue
   readonly #invalidations: Invalidations
   readonly #rights: () => Rights
@@ -50,7 +49,7 @@ export class Pushes {
 
   constructor(
     access: Access,
-    store: Store,
+    store: NodeStore,
     replies: ReplyQueue,
     invalidations: Invalidations,
     rights: () => Rights
@@ -120,7 +119,7 @@ export class Pushes {
       for (const { index, payload } of missed) {
         this.#replies.add(id, { _tag: "Message", payload }, index)
       }
-      open.cancel = Audience.listen(this.#store, channel, {
+      open.cancel = this.#store.audience.listen(channel, {
         published: ({ payload }) => this.#push(id, { _tag: "Message", payload }),
         skipped: () => this.#end(id, { _tag: "Lost" })
       })

@@ -3,8 +3,7 @@
  * if there is one.
  */
 import { Context, Effect, Layer, Option, type Scope } from "effect"
-import { LocalStore } from "../../access/node/LocalStore.js"
-import type { Store } from "../../kv/store/Store.js"
+import { LocalStore, type NodeStore } from "../../access/node/LocalStore.js"
 import { Node } from "../../node/Node.js"
 import * as InfoText from "./InfoText.js"
 import * as Metric from "./Metric.js"
@@ -31,7 +30,7 @@ export class Monitor extends Context.Service<Monitor, {
 
 export const make = (
   { meters, status }: Pick<Node["Service"], "meters" | "status">,
-  store: Store,
+  store: NodeStore,
   setup: NodeMetrics.Setup = {},
   system: System.System = System.real
 ): Monitor["Service"] => {
@@ -59,7 +58,7 @@ export const layer = (setup: NodeMetrics.Setup): Layer.Layer<Monitor, never, Nod
 /** The services of a simulated node, whose monitor reports nothing of the real machine. */
 export const simulated = (
   node: Node["Service"],
-  store: Store
+  store: NodeStore
 ): Context.Context<Node | LocalStore> =>
   Context.make(Node, node).pipe(
     Context.add(LocalStore, store),

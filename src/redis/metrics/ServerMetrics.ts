@@ -2,7 +2,6 @@
  * The metrics that a Redis server adds to those of its node (live/metrics). In `INFO` they have the
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
-import { trackersOf } from "../../connect/server/Invalidations.js"
 import type { Row, Table } from "../../live/metrics/Metric.js"
 import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Metric.js"
 import type { Client, Server } from "../commands/Command.js"
@@ -30,7 +29,7 @@ const uptimeSeconds = ({ server }: Source): number =>
   Math.floor((server.loop.nowMillis() - server.startedAtMillis) / 1000)
 
 const trackingBytes = ({ server }: Source): number =>
-  server.tracking.bytes + trackersOf(server.store).table.bytes
+  server.tracking.bytes + server.store.trackers.table.bytes
 
 const otherBytes = (source: Source): number => {
   const { clientMemory, status, store, system } = source.server
@@ -142,13 +141,13 @@ const stats: Rows = [
     "near_tracking_keys",
     "near_tracking_keys",
     "Keys that are tracked for near caches.",
-    ({ server }) => trackersOf(server.store).table.size
+    ({ server }) => server.store.trackers.table.size
   ),
   gauge(
     "near_tracking_items",
     "",
     "Tracked keys, counted once for each near cache.",
-    ({ server }) => trackersOf(server.store).table.items
+    ({ server }) => server.store.trackers.table.items
   ),
   counter(
     "total_error_replies",
@@ -312,7 +311,7 @@ export const table: Table<Source> = {
       "near_tracking_clients",
       "near_tracking_clients",
       "Clients with a near cache.",
-      ({ server }) => trackersOf(server.store).clients.size
+      ({ server }) => server.store.trackers.clients.size
     )
   ],
   Memory: [

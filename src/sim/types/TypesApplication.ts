@@ -4,9 +4,9 @@
  * replies are right. So its model is not written a second time. It is the same code without faults,
  * pauses and snapshots, and with another layout of memory, on which no reply may depend.
  */
+import { NodeStore } from "../../access/node/LocalStore.js"
 import type { Batches, Limits } from "../../kv/Limits.js"
 import * as Layout from "../../kv/memory/Layout.js"
-import { Store } from "../../kv/store/Store.js"
 import type { Application } from "../Application.js"
 import * as CacheApplication from "../cache/CacheApplication.js"
 import * as EntryModel from "../cache/EntryModel.js"
@@ -27,8 +27,8 @@ export const limits: Limits = {
 export const layout: Layout.Layout = { ...Layout.small, packedBytes: 48 }
 
 const storesWith = (limits: Limits): Pick<Application, "machine" | "model"> => ({
-  machine: (memory) => CacheApplication.machineWith(new Store(limits, layout), memory),
-  model: () => TypesModel.make(new Store(limits))
+  machine: (memory) => CacheApplication.machineWith(new NodeStore(limits, layout), memory),
+  model: () => TypesModel.make(new NodeStore(limits))
 })
 
 export const application: Application = {

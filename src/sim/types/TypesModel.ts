@@ -2,6 +2,7 @@
  * The model of the application "types": the store's own code, without faults and pauses. Only the
  * rule by which the log decides a long script is written a second time (kv/scripts/Trial.ts).
  */
+import type { NodeStore } from "../../access/node/LocalStore.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
 import type { StepsTo } from "../../base/Steps.js"
 import * as Command from "../../contract/Command.js"
@@ -53,7 +54,7 @@ const outcomeIn = (
   return undefined
 }
 
-export const make = (store: Store): Model => {
+export const make = (store: NodeStore): Model => {
   const machine = CacheApplication.machineOf(store)
   let log: ReadonlyArray<Committed> | undefined
   const finish = (steps: StepsTo<Uint8Array>, committed: ReadonlyArray<Committed>): Uint8Array => {

@@ -5,8 +5,8 @@
  */
 import type { Scope } from "effect"
 import { Context, Effect } from "effect"
+import type { NodeStore } from "../../access/node/LocalStore.js"
 import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Store } from "../../kv/store/Store.js"
 import { ClusterSubscriptions } from "../../live/ClusterSubscriptions.js"
 import * as Monitor from "../../live/metrics/Monitor.js"
 import type { Node } from "../../node/Node.js"
@@ -80,7 +80,7 @@ export class RedisPorts {
   serve(
     number: number,
     node: Node["Service"],
-    store: Store
+    store: NodeStore
   ): Effect.Effect<void, never, Scope.Scope> {
     const host = this.#core.hosts[number]!
     const port = { listener: new SimListener(), own: new Map(), others: new ClusterSubscriptions() }

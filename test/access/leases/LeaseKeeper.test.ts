@@ -2,12 +2,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect, Option, Result } from "effect"
 import { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
 import type { Lease } from "../../../src/access/leases/LeaseRequest.js"
+import { NodeStore } from "../../../src/access/node/LocalStore.js"
 import * as NodeAccess from "../../../src/access/node/NodeAccess.js"
 import * as Command from "../../../src/contract/Command.js"
 import { isUrgent } from "../../../src/contract/LeaseCommand.js"
 import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
 import * as Machine from "../../../src/kv/Machine.js"
-import { Store } from "../../../src/kv/store/Store.js"
 import { Loading } from "../../../src/kv/store/StoreSnapshot.js"
 import type { WriteOutcome } from "../../../src/node/Node.js"
 import { NEWEST } from "../../../src/raft/FeatureLevel.js"
@@ -22,7 +22,7 @@ const wanted = { name: "la", ttlMillis: TTL_MILLIS, permits: 1, mode: "Wait" } a
 
 /** Two processes of one cluster. Their writes are applied when the test says so. */
 const make = () => {
-  const store = new Store()
+  const store = new NodeStore()
   const clock = { millis: 0 }
   let index = 0
   const process = (id: number) => {

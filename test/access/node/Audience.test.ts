@@ -1,17 +1,17 @@
 import { expect, it, vi } from "vitest"
-import { listen } from "../../../src/access/node/Audience.js"
+import { NodeStore } from "../../../src/access/node/LocalStore.js"
 import { ScriptReplica } from "../../kv/scripts/ScriptReplica.js"
 
 it("an event visits only the listeners of its channel or process", () => {
-  const replica = new ScriptReplica()
-  const { store } = replica
+  const store = new NodeStore()
+  const replica = new ScriptReplica(store)
   const member = {
     published: vi.fn<() => void>(),
     leased: vi.fn<() => void>(),
     skipped: vi.fn<() => void>()
   }
   const cancels = Array.from({ length: 1_000 }, (_, id) => [id, Buffer.from(`${id}`)])
-    .flat().map((to) => listen(store, to, { ...member }))
+    .flat().map((to) => store.audience.listen(to, { ...member }))
   expect(store.listeners.size).toBe(1)
   const [audience] = store.listeners
   replica.exec(["publish", "7", "a"], ["spublish", "7", "a"], ["publish", "other", "a"])

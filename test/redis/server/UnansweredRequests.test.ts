@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
+import { NodeStore } from "../../../src/access/node/LocalStore.js"
 import * as Command from "../../../src/contract/Command.js"
 import * as Permissions from "../../../src/kv/acl/Permissions.js"
 import * as Machine from "../../../src/kv/Machine.js"
-import * as Store from "../../../src/kv/store/Store.js"
 import type { Client, Runnable, Server } from "../../../src/redis/commands/Command.js"
 import * as Commands from "../../../src/redis/commands/Commands.js"
 import { pendingReply } from "../../../src/redis/server/PendingReply.js"
@@ -35,7 +35,7 @@ const waitingFor = (line: string): Waiting => {
 }
 
 const open = (value: string) => {
-  const store = new Store.Store()
+  const store = new NodeStore()
   Machine.apply(store, Command.encodeCall(Command.words("set", "a", value)), 1)
   const client = {
     database: 0,
