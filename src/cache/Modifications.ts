@@ -62,32 +62,46 @@ interface Attempt {
   readonly mode: ReadMode | undefined
   leaveTurn?: Cancel
   pending?: Pending<WriteError> | undefined
-  /** Is set once the write has begun. */
-  batch?: ReadonlyMap<Caller, Step>
 }
+
+type Batch = ReadonlyMap<Caller, Step>
+
+/** A line is `Idle` between two attempts. After a conflict, `Reading` first waits for its turn. */
+type State =
+  | { readonly phase: "Idle" | "Ended"; readonly attempt?: never }
+  | { readonly phase: "Reading" | "Changing"; readonly attempt: Attempt }
+  | { readonly phase: "Writing"; readonly attempt: Attempt; readonly batch: Batch }
+
+/** The phases that may follow each phase. So a line has at most one attempt, with one write. */
+const NEXT: Readonly<Record<State["phase"], ReadonlyArray<State["phase"]>>> = {
+  Idle: ["Reading", "Ended"],
+  Reading: ["Changing", "Idle"],
+  Changing: ["Writing", "Idle"],
+  Writing: ["Idle"],
+  Ended: []
+}
+
+const bug = (breach: string): Error => new Error(`a bug in raftcache: a line of modify ${breach}`)
 
 /** The callers that wait for one key. */
 export class Line {
   readonly #requests: Requests.Requests
   readonly #key: Key
-  readonly #onEmpty: () => void
+  readonly #unwatch: Cancel
   readonly #callers = new Map<Caller, Place>()
   /** The callers for which no read has begun yet. */
   readonly #newcomers: Array<Caller> = []
   #arrivals = 0
-  #attempt: Attempt | undefined
+  #state: State = { phase: "Idle" }
 
-  constructor(requests: Requests.Requests, key: Key, onEmpty: () => void) {
+  constructor(requests: Requests.Requests, key: Key) {
     this.#requests = requests
     this.#key = key
-    const unwatch = requests.lifetime.onEnd(() => this.#attempt?.batch ?? this.#stop())
-    this.#onEmpty = () => {
-      unwatch()
-      onEmpty()
-    }
+    this.#unwatch = requests.lifetime.onEnd(() => this.#state.phase === "Writing" || this.#stop())
   }
 
   add(caller: Caller): Pending<WriteError> {
+    if (this.#state.phase === "Ended") throw bug("has got a caller after its end")
     const place = { arrival: ++this.#arrivals }
     this.#callers.set(caller, place)
     // A request has a deadline by itself, so a lone caller needs no timer.
@@ -103,14 +117,24 @@ export class Line {
     }
   }
 
+  #enter(state: State): void {
+    const [from, to] = [this.#state.phase, state.phase]
+    if (!NEXT[from].includes(to)) throw bug(`has gone from ${from} to ${to}`)
+    this.#state = state
+    if (to !== "Ended") return
+    this.#unwatch()
+    this.#requests.modifyLines.delete(this.#key)
+  }
+
   /** Begins an attempt for the callers that are there, or for those of one that has conflicted. */
   #begin(conflicted: Attempt | undefined): void {
     const [first] = this.#callers.keys()
-    if (first === undefined) return this.#onEmpty()
+    if (first === undefined) return this.#enter({ phase: "Ended" })
     const { access, askThen, conflicts } = this.#requests
-    const attempt: Attempt = this.#attempt = conflicted === undefined
+    const attempt: Attempt = conflicted === undefined
       ? { upTo: this.#arrivals, mode: first.mode }
       : { upTo: conflicted.upTo, mode: undefined }
+    this.#enter({ phase: "Reading", attempt })
     if (conflicted === undefined) {
       for (const caller of this.#newcomers.splice(0)) {
         if (this.#callers.has(caller)) caller.restart()
@@ -125,7 +149,7 @@ export class Line {
         // The changes are functions of the application, which must not run in the node's turn.
         (fetched) =>
           this.#requests.loading.afterIo(() =>
-            this.#attempt === attempt && this.#change(attempt, fetched)
+            this.#state.attempt === attempt && this.#change(attempt, fetched)
           )
       ))
     if (conflicted === undefined) read()
@@ -134,6 +158,7 @@ export class Line {
 
   /** Runs the changes of the first callers that have asked for such a read before it began. */
   #change(attempt: Attempt, fetched: Result.Result<Fetched, WriteError>): void {
+    this.#enter({ phase: "Changing", attempt })
     const { nowMillis } = this.#requests
     const endMillis = nowMillis() + BATCH_MILLIS
     const found = Result.getOrUndefined(fetched)?.found[0]
@@ -153,26 +178,26 @@ export class Line {
       else batch.set(caller, step)
       if (nowMillis() >= endMillis) break
     }
-    if (this.#attempt !== attempt) return
+    if (this.#state.attempt !== attempt) return
     // A change may have aborted a call of the batch.
     const isWhole = batch.keys().every((caller) => this.#callers.has(caller))
-    if (value === undefined || !isWhole) return this.#next()
+    if (value === undefined || !isWhole) return this.#next(attempt)
     const words = Command.words("set", this.#key, value, "keepttl")
     this.#write(attempt, batch, Requests.ifRevision(this.#key, revision, words))
   }
 
-  #write(attempt: Attempt, batch: ReadonlyMap<Caller, Step>, command: Uint8Array): void {
-    attempt.batch = batch
+  #write(attempt: Attempt, batch: Batch, command: Uint8Array): void {
+    this.#enter({ phase: "Writing", attempt, batch })
     for (const caller of batch.keys()) caller.restart()
     attempt.pending = this.#requests.writeThen(command, (result) => {
-      if (this.#attempt !== attempt) return
+      if (this.#state.attempt !== attempt) return
       const hasConflict = Result.isSuccess(result) && result.success.answer._tag !== "List"
       for (const [caller, step] of batch) {
         if (Result.isFailure(result)) this.#end(caller, () => caller.fail(result.failure))
         else if (hasConflict) this.#retry(caller)
         else this.#end(caller, step.succeed)
       }
-      this.#next(hasConflict ? attempt : undefined)
+      this.#next(attempt, hasConflict)
     })
   }
 
@@ -185,13 +210,13 @@ export class Line {
   }
 
   /** The next attempt begins later, so that the next calls of the batch's callers can join it. */
-  #next(conflicted?: Attempt): void {
-    const { batch, leaveTurn } = this.#attempt!
-    this.#attempt = undefined
-    leaveTurn?.()
+  #next(attempt: Attempt, hasConflict = false): void {
+    const wasShared = this.#state.phase === "Writing" && this.#state.batch.size > 1
+    this.#enter({ phase: "Idle" })
+    attempt.leaveTurn?.()
     if (this.#requests.lifetime.end !== undefined) this.#stop()
-    if (this.#callers.size === 0 && (batch?.size ?? 0) < 2) return this.#onEmpty()
-    this.#requests.loading.afterIo(() => this.#begin(conflicted))
+    if (this.#callers.size === 0 && !wasShared) return this.#enter({ phase: "Ended" })
+    this.#requests.loading.afterIo(() => this.#begin(hasConflict ? attempt : undefined))
   }
 
   #stop(): void {
@@ -210,12 +235,15 @@ export class Line {
    */
   #drop(caller: Caller): WriteError | undefined {
     this.#end(caller)
-    if (this.#attempt === undefined) return undefined
-    const { batch, pending } = this.#attempt
-    if (batch === undefined ? this.#callers.size > 0 : !batch.has(caller)) return undefined
-    pending?.cancel()
-    const error = batch && pending?.late()
-    if (error?._tag !== "UnknownOutcome") this.#next()
+    const state = this.#state
+    const { attempt } = state
+    if (attempt === undefined) return undefined
+    if (state.phase === "Writing" ? !state.batch.has(caller) : this.#callers.size > 0) {
+      return undefined
+    }
+    attempt.pending?.cancel()
+    const error = state.phase === "Writing" ? attempt.pending?.late() : undefined
+    if (error?._tag !== "UnknownOutcome") this.#next(attempt)
     return error
   }
 
@@ -223,7 +251,8 @@ export class Line {
     const { afterTimeout, hasLeader } = this.#requests
     const place = this.#callers.get(caller)!
     place.stopDeadline ??= afterTimeout(() => {
-      if (this.#attempt?.batch?.has(caller) === true) return void (place.isLate = true)
+      const state = this.#state
+      if (state.phase === "Writing" && state.batch.has(caller)) return void (place.isLate = true)
       this.#drop(caller)
       caller.fail(
         hasLeader() ? overloaded() : CacheError.unavailable({ reason: "NoLeader" })
@@ -239,7 +268,7 @@ const join = (requests: Requests.Requests, key: Key, caller: Caller): Pending<Wr
     loading.afterIo(() => caller.fail(CacheError.unavailable(refusal)))
     return { cancel: () => {}, late: () => Requests.late(local?.node) }
   }
-  if (!lines.has(key)) lines.set(key, new Line(requests, key, () => lines.delete(key)))
+  if (!lines.has(key)) lines.set(key, new Line(requests, key))
   return lines.get(key)!.add(caller)
 }
 
