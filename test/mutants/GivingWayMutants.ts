@@ -26,13 +26,10 @@ export const mutants: ReadonlyArray<Mutant> = [
     " && record.beginsWith(JSON.parse(prefix) as string)",
     ""
   ),
-  own(
-    "GW03",
-    "A line in a foreign format counts as a value",
-    "Reloadable.ts",
-    "|rows|none|shelf)",
-    "|\\w+)"
-  ),
+  {
+    ...own("GW03", "A line in a foreign format counts as a value", "", ")})(?:@", ")}|\\w+)(?:@"),
+    file: "contract/LoadedValue.ts"
+  },
   own(
     "GW04",
     "The leader logs writes without waiting for eviction",
