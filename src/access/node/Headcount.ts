@@ -54,7 +54,7 @@ export class Headcount implements PeerSubscriptions {
     return this.#typed(reach, channel) + (this.#peers?.receivers(reach, channel) ?? 0)
   }
 
-  /** The encoded reply to a write. That of PUBLISH is 0 in the log, which knows no subscribers. */
+  /** The encoded reply to a write. PUBLISH replies 0 in the log, which knows no subscribers. */
   replyTo(words: Words, logged: Uint8Array): Uint8Array {
     const reach = logged[0] === EncodedReply.INTEGER ? reachOf(words) : undefined
     if (reach === undefined) return logged
