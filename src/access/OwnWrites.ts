@@ -34,7 +34,7 @@ interface Write extends Awaited {
 
 interface Deleting extends Awaited {
   readonly prefix: Key
-  /** Those of the reads that wait. */
+  /** The keys of the reads that wait for this deletion. */
   readonly keys: Set<Key>
   readonly wake: () => void
 }

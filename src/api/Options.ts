@@ -68,7 +68,7 @@ export interface GetOrSet<D, A> {
   /**
    * How long to wait for the result of another caller. After that, one waiting caller of each
    * process computes, too, and the others take whichever result comes first. If a computation
-   * fails, all callers that have waited for so long compute at once. Default 5 seconds.
+   * fails, all callers that have waited for `maxWait` compute at once. Default 5 seconds.
    */
   readonly maxWait?: D | undefined
   /**

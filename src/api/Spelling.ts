@@ -43,7 +43,7 @@ const isPart = (part: string, name: string): boolean => {
     )
 }
 
-/** A text with more edits than one in so many characters is another word, not a slip. */
+/** Minimum number of characters per edit in a typo. A text with more edits is another word. */
 const CHARACTERS_PER_EDIT = 4
 
 /** Bounds the work for a long text. No name is as long. */

@@ -13,7 +13,9 @@ export interface Applied {
   readonly index: number
   /** The revision of the first watched key if the condition of a transaction failed, else 0. */
   readonly revision: number
-  /** Its encoded reply. Undefined if that was too long to keep: the command has still run. */
+  /**
+   * The command's encoded reply. Undefined if it was too long to keep: the command has still run.
+   */
   readonly reply: Uint8Array | undefined
 }
 

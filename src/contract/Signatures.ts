@@ -8,7 +8,7 @@ import { kinds, rows } from "./SignatureTable.js"
 import { finderOf, keyAt } from "./Words.js"
 
 export interface Signature extends KeyPositions {
-  /** These two are as in kv/commands/Description.ts. */
+  /** `name` and `arity` are as in kv/commands/Description.ts. */
   readonly name: string
   readonly arity: number
   readonly kind: Kind

@@ -44,7 +44,7 @@ const currentTurn = (): Turn => {
   return turn = { endMillis: Infinity }
 }
 
-/** A real timer counts whole milliseconds, and fires at most so much before its time. */
+/** Maximum time by which a real timer fires early. It counts only whole milliseconds. */
 const EARLY_MILLIS = 2
 
 /** Waits as the default clock of Effect does, without a fiber, which costs more than a request. */

@@ -10,7 +10,10 @@ import * as AsyncContext from "./AsyncContext.js"
 import * as ImmediateScheduler from "./ImmediateScheduler.js"
 import * as SystemTime from "./SystemTime.js"
 
-/** After so many microtasks, timers get their turn, for which a loop of requests may be waiting. */
+/**
+ * Maximum number of microtasks before timers get their turn, because a loop of requests may be
+ * waiting for a timer.
+ */
 const MICROTASKS_LIMIT = 2_048
 
 let microtasks = 0

@@ -5,7 +5,10 @@ import { monotonicMillis } from "../service/MonotonicTime.js"
 import type { Receiver } from "../service/Network.js"
 import type { Input } from "./Input.js"
 
-/** Each input costs a turn, so the parts of a peer's payloads cause only so many. */
+/**
+ * Maximum number of inputs per heartbeat interval that the parts of a peer's payloads cause. Each
+ * input costs a turn.
+ */
 const PARTS_PER_HEARTBEAT = 2
 
 export const receiver = (

@@ -12,14 +12,16 @@ import * as Ticker from "./Ticker.js"
 export const HOLD_MILLIS = 10 * 60_000
 
 /**
- * After a drop, applications may write so many times what it has removed. That much is reserved for
- * each part that remains, so that the FLUSHDB of one database takes nothing from the others.
+ * Bytes that applications may write after a drop, as a multiple of the bytes that it has removed.
+ * The same multiple of each remaining part is reserved, so that the FLUSHDB of one database takes
+ * nothing from the others.
  */
 const WRITES_PER_DATA = 2
 
 /**
- * Regular flushes extend a hold for ever, so it also ends when a restart would replay for so many
- * times its length. A single hold cannot reach that.
+ * Maximum time for which a restart would replay the log, as a multiple of a hold's length. A hold
+ * ends at this limit, because regular flushes would extend it for ever. A single hold cannot reach
+ * the limit.
  */
 const REPLAY_HOLDS = 2
 

@@ -18,7 +18,7 @@ import type { Draft, Step } from "./Step.js"
 const READ_FRACTION = 1 / 4
 
 /**
- * A read that has failed is tried again after so many election timeouts. The snapshot that should
+ * Number of election timeouts after which a failed read is tried again. The snapshot that should
  * replace it may never come: it waits for the current entry, which may wait for that follower.
  */
 const REREAD_TIMEOUTS = 10

@@ -13,7 +13,7 @@ export interface Span {
   readonly first: Index
   readonly last: Index
   readonly term: Term
-  /** Their total size, as in `Entry.sizeBytes`. */
+  /** The total size of the span's entries, as in `Entry.sizeBytes`. */
   readonly bytes: number
   /** An entry with a configuration is a span of its own, and stays in memory. */
   readonly membership: Membership | undefined

@@ -45,7 +45,7 @@ export interface Checkup {
 
 export interface ClockReading {
   readonly _tag: "ClockReading"
-  /** That of the `Checkup`. */
+  /** The id of the `Checkup` that this message answers. */
   readonly id: number
   /** The sender's own clock, in milliseconds since 1970. */
   readonly millis: number

@@ -13,7 +13,7 @@ export interface Parts {
 
 export class Alarms {
   readonly #parts: Parts
-  /** Those with the same delay are due in the order in which they were set. */
+  /** Alarms with the same delay are due in the order in which they were set. */
   readonly #byDelay = new Map<number, Set<Alarm>>()
   #armedFor = Infinity
   #disarm: Cancel | undefined

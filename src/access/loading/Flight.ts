@@ -41,8 +41,8 @@ export type Phase =
   | "Ended"
 
 /**
- * A flight waits for so many loads of other processes, and then loads beside them. With one, each
- * invalidation during a load would send all who wait to the source.
+ * Maximum number of loads of other processes that a flight waits for, before it loads beside them.
+ * With a limit of 1, each invalidation during a load would send all waiting flights to the source.
  */
 export const WAITS = 2
 

@@ -18,7 +18,7 @@ export class Load<Flight> implements Loading.Load {
   readonly prefix: string
   flights: ReadonlyArray<Flight>
   state: "Running" | "Overdue" | "Kept" | "Abandoned" | "Ended" = "Running"
-  /** Its duration, once the source has answered. */
+  /** The duration of the load, once the source has answered. */
   millis: number | undefined
   abort: (() => void) | undefined
   cancelAlarm: Cancel | undefined

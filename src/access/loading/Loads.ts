@@ -12,15 +12,18 @@ import { SLOW_REFRESH } from "./Mishap.js"
 import type { Cluster, Definition, Values } from "./Ports.js"
 
 /**
- * A load without callers that has lasted `maxWait` is kept only if the cache has less than so many
- * keys in such loads, and for this long.
+ * Limit on the keys of a cache in kept loads: loads that have lasted `maxWait` and have no callers.
+ * At the limit, further overdue loads are abandoned.
  */
 export const OVERDUE_KEYS = 1_000
+
+/** Maximum time for which an overdue load without callers is kept. */
 export const OVERDUE_MILLIS = 10 * 60 * 1_000
 
 /**
- * So many are kept for one key: the first, which may be very slow, and the latest, because the
- * first may hang. One that can be aborted is kept only as the first, which spares the source.
+ * Maximum number of overdue loads that are kept for one key: the first, which may be very slow, and
+ * the latest ones, because the first may hang. A load that can be aborted is kept only if it is the
+ * first, which spares the source.
  */
 export const OVERDUE_LOADS = 8
 

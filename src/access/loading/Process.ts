@@ -15,8 +15,10 @@ import { Turns } from "./Turns.js"
 import type { Parts as UnsentParts } from "./Unsent.js"
 import { Unsent } from "./Unsent.js"
 
-/** A slow miss counts as repeated within this time, if its key is among the latest so many. */
+/** Time after a slow miss within which another miss of the same key counts as repeated. */
 export const REPEATED_MILLIS = 60_000
+
+/** Maximum number of keys whose slow misses are remembered. The latest ones are kept. */
 export const REPEATED_KEYS = 10_000
 
 export interface Process {

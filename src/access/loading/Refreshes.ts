@@ -4,10 +4,10 @@
  */
 import type { Key } from "../../contract/Key.js"
 
-/** A refresh is reported when its claim has expired so often. */
+/** Number of times that the claim of a refresh must expire before the refresh is reported. */
 const EXPIRIES = 3
 
-/** The expiries of so many values are counted. */
+/** Maximum number of values whose expired claims are counted. */
 const COUNTED_VALUES = 10_000
 
 const CUT_OFF = "the client was closed before the refresh had ended. `close` waits for up to " +
@@ -42,7 +42,10 @@ export class Refreshes {
     this.#awaited.set(refresh, onClose)
   }
 
-  /** Its load has lasted `maxWait`, and may hang. A `close` that already waits for it goes on. */
+  /**
+   * Notes that the load of a refresh has lasted `maxWait`, and may hang. A `close` that already
+   * waits for it goes on.
+   */
   overdue(refresh: object): void {
     if (!this.isClosing) this.#awaited.delete(refresh)
   }

@@ -10,10 +10,16 @@ import type { Definition } from "./Ports.js"
 export const REVALIDATION_LOADS = 100
 export const REVALIDATION_KEYS = 10_000
 
-/** So many may run beside any number of overdue ones, which would otherwise stop all others. */
+/**
+ * Number of loads that may run beside any number of overdue loads, which would otherwise block all
+ * others.
+ */
 export const SPARE_LOADS = 10
 
-/** When so many wait, the half with the newer values is dropped. */
+/**
+ * Limit on the keys that wait for revalidation. When it is reached, the half with the newer values
+ * is dropped.
+ */
 export const WAITING_KEYS = 10_000
 
 /** A stale value, and a caller that has read it. */

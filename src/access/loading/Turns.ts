@@ -6,11 +6,16 @@
 import { Queue } from "../../base/Queue.js"
 import type { AfterIo } from "../../base/ReadSlices.js"
 
-/** In one turn, each of the two queues gets this time, and at most so many tasks. */
+/** Time that each of the two queues gets in one turn. */
 const TURN_MILLIS = 3
+
+/** Maximum number of tasks that each queue runs in one turn. */
 export const TURN_TASKS = 2_048
 
-/** After so many turns at one moment the next one waits, because a simulated clock stands still. */
+/**
+ * Maximum number of turns at one reading of the clock. The next turn sleeps first, because a
+ * simulated clock would otherwise stand still.
+ */
 const STANDSTILL_TURNS = 256
 
 type Task = () => void

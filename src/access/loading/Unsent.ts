@@ -10,8 +10,10 @@ import type { Report } from "./Mishap.js"
 export const UNSENT_BYTES = 32 * 1024 * 1024
 const ENTRY_BYTES = 128
 
-/** One write deletes at most so many keys, and stops at this length of their names. */
+/** Maximum number of keys that one write deletes. */
 const DELETED_KEYS = 10_000
+
+/** Total length of key names at which a write takes no further key. */
 const DELETED_BYTES = 1024 * 1024
 
 const RETRY_MILLIS = 200

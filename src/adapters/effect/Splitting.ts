@@ -10,7 +10,7 @@ import type { RaftCache, WriteError } from "../../cache/CacheService.js"
 import * as Commands from "../../cache/commands/Commands.js"
 import * as Key from "../../contract/Key.js"
 
-/** So many of the longest keys fit into one reply. */
+/** Number of keys in a page of `SCAN`. A page fits into one reply even with the longest keys. */
 const PAGE_KEYS = 250
 
 type Words = ReadonlyArray<string>

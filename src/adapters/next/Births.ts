@@ -4,15 +4,19 @@
  */
 import type { Moment } from "./Marks.js"
 
-/** So many readings and shared results are remembered. An older computation is not stored. */
+/**
+ * Maximum number of remembered readings, and of remembered shared results. A computation that is
+ * older than what is remembered is not stored.
+ */
 const REMEMBERED = 1_000
 
 /** The least step of `now`, which a double still shows. */
 const STEP_MILLIS = 0.001
 
 /**
- * An older birth is passed on so often. Each computation that takes it is a guess, so without a
- * limit, overlapping ones could keep it alive for ever, and none would ever be valid.
+ * Maximum number of times that an older birth is passed on. Each computation that takes it is a
+ * guess, so without a limit, overlapping ones could keep it alive for ever, and none would ever be
+ * valid.
  */
 const NESTING = 4
 

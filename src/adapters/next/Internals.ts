@@ -55,7 +55,7 @@ export interface UseCacheEntry {
   readonly tags: Array<string>
   /** When its computation began. */
   readonly timestamp: number
-  /** These are in seconds. */
+  /** `stale`, `revalidate` and `expire` are in seconds. */
   readonly stale: number
   readonly revalidate: number
   readonly expire: number

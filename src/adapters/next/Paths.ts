@@ -3,7 +3,7 @@
 /** Next.js gives each page tags for its path and its layouts, which begin so. */
 export const PATH_TAG = "_N_T_"
 
-/** The process forgets the oldest beyond so many. */
+/** Maximum number of path tags that the process remembers. It forgets the oldest first. */
 const REMEMBERED = 10_000
 
 export class Paths {

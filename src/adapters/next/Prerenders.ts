@@ -34,7 +34,10 @@ export const tagsOf = (page: Fields | null): Array<string> =>
 export class Prerenders {
   readonly #build: Build
   readonly #connection: Connection
-  /** These have own tags, and so no more than the build has pages. */
+  /**
+   * The next three collections hold the `ownTag` of pages, so none has more entries than the build
+   * has pages.
+   */
   readonly #replaced = new Set<string>()
   readonly #untold = new Set<string>()
   readonly #failedAtMillis = new Map<string, number>()

@@ -5,14 +5,19 @@
  */
 import type { Held, Lease } from "../../promise/PromiseCache.js"
 
-/** A write takes the lease after so many conflicts, and fails after so many. */
+/** Number of conflicts after which a write takes the lease. */
 const LOSSES = 3
+
+/** Number of conflicts after which a write fails. */
 const LOSSES_LIMIT = 500
 
-/** After so many writes of one session, a store asks whether another holds its lease. */
+/**
+ * Number of writes of one session after which a store asks whether another store holds the
+ * session's lease.
+ */
 const WINS = 16
 
-/** The counts begin anew when there are so many. */
+/** Maximum number of sessions whose writes are counted. At the limit, all counts are cleared. */
 const COUNTED_SESSIONS = 1_000
 
 /** The TTL of the lease, and the longest wait for it. */

@@ -114,7 +114,7 @@ const KEPT_LIMIT = 10_000
 const KEPT_BYTES = 256
 
 /**
- * A full cache replaces a pattern only at one of so many misses. Patterns are used in a cycle, so
+ * Number of misses for each pattern that a full cache replaces. Patterns are used in a cycle, so
  * replacing one at each miss would drop every pattern before its next use.
  */
 const MISSES_PER_REPLACEMENT = 64

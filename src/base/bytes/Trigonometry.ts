@@ -24,7 +24,10 @@ const sumError = (one: number, other: number): number => {
   return one - (one + other - added) + (other - added)
 }
 
-/** These end just before a zero of the function, where the terms cancel too many digits. */
+/**
+ * Largest arguments for the series of sine and cosine. Each limit is just before a zero of its
+ * function, where the terms cancel too many digits.
+ */
 const SINE_LIMIT = 3.14
 const COSINE_LIMIT = 1.57
 

@@ -22,7 +22,10 @@ const blankOf = (value: object): object | undefined => {
   return isPlain ? Object.create(prototype) : undefined
 }
 
-/** Its plain objects, arrays, dates, maps, sets and views are new. Other instances are shared. */
+/**
+ * Copies the plain objects, arrays, dates, maps, sets and views in a value. Other instances are
+ * shared with the original.
+ */
 export const of = (value: unknown): unknown => {
   try {
     return deepCopyOf(value)

@@ -12,7 +12,10 @@ export const FORMAT = "rows"
 /** A larger value stays with devalue, where it may fit because short texts are not repeated. */
 const LIMIT_BYTES = VALUE_LIMIT_BYTES / 2
 
-/** For so few objects of a shape, reading the definition of a record takes longer than it saves. */
+/**
+ * Largest number of objects of one shape for which reading the definition of a record takes longer
+ * than the record saves.
+ */
 const FEW_OBJECTS = 4
 
 /**
@@ -21,7 +24,7 @@ const FEW_OBJECTS = 4
  */
 const FEW_NUMBERED_OBJECTS = 200
 
-/** msgpackr has so many ids for records. With more shapes, it repeats their definitions. */
+/** Number of ids that msgpackr has for records. With more shapes, it repeats their definitions. */
 const SHAPES_LIMIT = 64
 
 /**
@@ -39,7 +42,10 @@ const DEPTH_LIMIT = 32
  */
 const SHORT_BYTES = { field: 32, item: 8 }
 
-/** So much may be repeated in any value, and at most so much in a large one. */
+/**
+ * Limits on the repeated bytes in a value. Any value may repeat `leastBytes` more than its distinct
+ * bytes, up to `mostBytes` in total.
+ */
 const REPEATED = { leastBytes: 1_024, mostBytes: VALUE_LIMIT_BYTES / 8 }
 
 /** msgpackr renames the first of these fields, and looks at the others. */

@@ -8,7 +8,10 @@ import { idsOf } from "./MetricChecks.js"
 
 const POLL_MILLIS = 200
 
-/** If no member is at work for so many polls, those that have not reported never will. */
+/**
+ * Number of polls in a row without a member at work, after which the members that have not reported
+ * never will.
+ */
 const IDLE_POLLS = 25
 
 /** Returns why not all members were compared; undefined if they were. */

@@ -46,7 +46,7 @@ export const isAmong = (
 export const countOthers = (cluster: Server): Effect.Effect<number, CommandError> =>
   Effect.gen(function*() {
     const all = yield* SourceInfo.countKeys(cluster)
-    // Among so many keys, a few marks decide nothing, and are not worth a scan.
+    // With more than a page of keys, a few marks decide nothing, and are not worth a scan.
     if (all === 0 || all > PAGE_KEYS) return all
     const names = new Set<unknown>()
     yield* scan(cluster, (page) => Effect.sync(() => page.forEach((name) => names.add(name))))

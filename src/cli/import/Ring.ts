@@ -11,7 +11,10 @@ import * as ProbeKeys from "./ProbeKeys.js"
 import type { Server } from "./Server.js"
 import { open as connect } from "./Server.js"
 
-/** So many keys are tried for each cluster. One that has its share of the ring gets some. */
+/**
+ * Number of keys that are tried for each cluster. A cluster that has its share of the ring gets
+ * some of them.
+ */
 const PROBES = 256
 
 /** The proxy routes a script by its key. This script runs any short command there. */

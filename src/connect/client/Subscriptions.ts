@@ -96,7 +96,10 @@ export class Subscriptions {
   subscribe(channel: Uint8Array, subscriber: Subscriber, deadlineAtMillis: number): Cancel {
     /** Undefined until it has begun. */
     let position: Position | undefined
-    /** That of the position. The id of a new cluster's history grows with its first command. */
+    /**
+     * The id of the history that `position` refers to. The id of a new cluster's history grows with
+     * its first command.
+     */
     let history = ""
     /** Whether the node has sent all that was missed, and now sends messages as they come. */
     let isLive = false

@@ -198,7 +198,7 @@ export class ReplyEncoder implements Reply {
     this.#pieces.bytes(encoded)
   }
 
-  /** Drops the reply if it is a list that cannot hold so many bytes more. */
+  /** Drops the reply if it is a list that has no room for another `bytes`. */
   #hasRoom(bytes: number): boolean {
     if (this.#isDropped) return false
     if (!this.#isList || this.heldBytes + bytes <= this.limitBytes) return true

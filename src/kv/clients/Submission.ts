@@ -28,11 +28,13 @@ export interface Submission {
   readonly calls: Command.Calls
   /** The keys whose revisions it compares. */
   readonly watched: ReadonlyArray<Command.Watched>
-  /** Its commands that take or end leases. */
+  /** The submission's commands that take or end leases. */
   readonly leases?: ReadonlyArray<TakeLease | RenewLeases | EndClaims | ShareClaim> | undefined
   /** The name of the lease that guards `calls`, if one does. */
   readonly guard?: string | undefined
-  /** Those of `calls` that concern scripts. The node must add its settings (`withSettings`). */
+  /**
+   * The commands in `calls` that concern scripts. The node must add its settings (`withSettings`).
+   */
   readonly scripts: ReadonlyArray<Command.Words>
 }
 

@@ -15,7 +15,7 @@ import * as OverdueKeys from "./OverdueKeys.js"
 const namesIn = (...lines: ReadonlyArray<string>): ReadonlyArray<string> =>
   lines.flatMap((line) => line.split(" "))
 
-/** These go by `Database.readMillis`. */
+/** The commands that take the time from `Database.readMillis`. */
 const WITH_CLOCK: ReadonlySet<string> = new Set(
   namesIn("ttl pttl httl hpttl xautoclaim xpending xinfo|consumers")
 )

@@ -12,7 +12,7 @@ export interface LargeWrite {
   readonly store: Database
   readonly words: Words
   readonly keys: ReadonlyArray<Key>
-  /** Its cost (CommandCost.ts). */
+  /** The cost of the write (CommandCost.ts). */
   readonly bytes: number
 }
 

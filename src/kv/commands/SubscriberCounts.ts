@@ -19,7 +19,7 @@ export type SubscriberCounts = ReadonlyMap<string, Subscribers>
 /** A longer word is taken for data. */
 export const NAME_LIMIT_BYTES = 512
 
-/** So many keys and arguments of one entry are looked at. */
+/** Maximum number of keys and arguments that are examined in one entry. */
 export const WORDS_LIMIT = 4096
 
 /** Maximum total length of the names in one entry. */

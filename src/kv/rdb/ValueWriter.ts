@@ -1,6 +1,7 @@
 /**
- * Writes values in RDB (Format.ts). A collection is a count and then so many items. The plain types
- * are used, which all versions of Redis read, and convert to the encodings that they prefer.
+ * Writes values in RDB (Format.ts). A collection is the number of its items, followed by the items.
+ * The plain types are used, which all versions of Redis read, and convert to the encodings that
+ * they prefer.
  */
 import * as Steps from "../../base/Steps.js"
 import { each } from "../commands/Items.js"

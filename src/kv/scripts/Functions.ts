@@ -27,7 +27,7 @@ import { HASH_WORK, redisOfFunctions } from "./RedisLibrary.js"
 /** The most work of the top level of a library. Redis allows it half a second. */
 export const TOP_LEVEL_WORK = 16 * 1024 * 1024
 
-/** A verdict and INFO show this much of the name of a function. */
+/** Maximum bytes of a function's name that a verdict and INFO show. */
 const SHOWN_NAME_BYTES = 128
 
 const TOO_LONG = `ERR the library is longer than ${TEXT_LIMIT_BYTES} bytes. Divide it into several`

@@ -17,8 +17,10 @@ import type { Value } from "../lua/Value.js"
 /** Estimated memory of an item besides its bytes and its place in a table. */
 const ITEM_BYTES = 16
 
-/** A full array grows by allocating this much for each item. Room is checked after so many. */
+/** Bytes that a full array allocates for each of its items when it grows. */
 const GROWTH_BYTES = 12
+
+/** Number of items between two checks that there is room for the array to grow. */
 const CHECKED_ITEMS = 2 ** 14
 
 /** The most items of one list. An array of V8 holds four times as many. */

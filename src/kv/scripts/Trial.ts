@@ -15,7 +15,7 @@ export const DEFAULT_TIME_LIMIT_MILLIS = 60_000
 /** `Copy`: an earlier run of the same script was stopped for its time or its memory. */
 export type Outcome = Ruling | "Copy" | "Kill"
 
-/** Tells whether a script may go on, and allocate so many bytes more at once. */
+/** Tells whether a script may go on, and allocate another `bytes` at once. */
 export type MemoryGuard = (bytes: number) => boolean
 
 /** What one node knows and has been told about long scripts. None of it is replicated. */

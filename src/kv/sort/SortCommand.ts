@@ -32,7 +32,10 @@ import { SEARCH_BYTES, sequenceOf, sort } from "./SortOrder.js"
 import type { Find, Request } from "./SortRequest.js"
 import { parse, peek, valueFor } from "./SortRequest.js"
 
-/** Each value counts as this much longer, so that a result has a limited number of empty ones. */
+/**
+ * Bytes that are added to the length of each value, so that a result has a limited number of empty
+ * values.
+ */
 const VALUE_BYTES = 8
 
 const NOTHING = new Uint8Array(0)

@@ -1,6 +1,8 @@
 /** Notices when the store loses many keys at once. This is not part of the replicated state. */
 
-/** A drop is large if it frees this much, and at least half of the store's peak size. */
+/**
+ * A drop is large if it frees at least `LARGE_BYTES`, and at least half of the store's peak size.
+ */
 export const LARGE_BYTES = 64 << 20
 
 export class Drops {

@@ -11,7 +11,9 @@ export const needsLog = (): never => {
   throw NEEDS_LOG
 }
 
-/** Once so many scripts are noted as redrawn, all scripts count as such. */
+/**
+ * Maximum number of scripts that are noted as redrawn. At the limit, all scripts count as redrawn.
+ */
 const REDRAWN_LIMIT = 1_024
 
 export class Guard extends Undo {

@@ -13,7 +13,10 @@ export type Sizes = Array<number>
 /** Longer names are decoded only when they are used: a page of them could fill the heap. */
 const DECODED_BYTES = 1024
 
-/** So many keys without a prefix are passed in the time that one key with it takes. */
+/**
+ * Number of keys without the prefix that a scan passes in the time that it takes to visit one key
+ * with the prefix.
+ */
 const PASSED_PER_VISIT = 4
 
 const undecoded = (held: KeyRecord): Placed<Key, KeyRecord> => ({

@@ -40,7 +40,7 @@ function* addKeys(digest: Digest, frozen: Database): Steps {
   frozen.end()
 }
 
-/** Its first step only takes a view of the store. */
+/** Adds the store to the digest. The first step only takes a view of the store. */
 function* addStore(digest: Digest, store: Store): Steps {
   const { clients, leases, limitBytes, timeMillis } = store
   for (const each of [timeMillis, limitBytes, leases.lastToken]) digest.addNumber(each)

@@ -15,7 +15,7 @@ import { guardOf } from "./Guard.js"
 import type { MessageHistory } from "./MessageHistory.js"
 import type { Undo } from "./Undo.js"
 
-/** Those who get the reports of all databases (Store.ts). */
+/** The recipients of the reports of all databases (Store.ts). */
 export interface Recipients {
   /** Receives the reports instead, while it is set. */
   readonly undo: Undo | undefined

@@ -25,14 +25,16 @@ const SETTLED_AT_ONCE = 1_000
 export type Span = readonly [from: number, to: number]
 
 export class Undo {
-  /** That of the transaction in which a script runs. It takes over what the script commits. */
+  /**
+   * The `Undo` of the transaction in which a script runs. It takes over what the script commits.
+   */
   readonly outer: Undo | undefined
   /**
    * Each key as it was before its first change; undefined if it did not exist. FLUSHALL leaves
    * these `Keys` as they are, and makes new ones, of which nothing need be saved.
    */
   readonly #before = new Map<Keys, Map<Key, Ref | undefined>>()
-  /** These two include what `outer` has. */
+  /** Both counts include what `outer` has saved. */
   #savedKeys = 0
   #savedItems = 0
   /** For each database whose `Keys` were replaced, the function that gives them back. */

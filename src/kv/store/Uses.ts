@@ -28,7 +28,7 @@ export class Uses {
 /** The peer has already drawn that the use counts. */
 const certain = (): number => 0
 
-/** Of several keys with one hash, at most so many are looked at. */
+/** Maximum number of keys with the same hash that are examined. */
 const COLLISIONS_LIMIT = 4
 
 interface Store extends Usage.Now {

@@ -36,7 +36,10 @@ export interface Definition<A extends TreeValue, Name extends string>
   readonly isEmpty?: (value: A) => boolean
 }
 
-/** The cost of reading or writing so many items of this total length (commands/CommandCost.ts). */
+/**
+ * The cost of reading or writing a number of `items` whose total length is `lengthBytes`
+ * (commands/CommandCost.ts).
+ */
 export const workOf = (lengthBytes: number, items: number): number =>
   lengthBytes + items * ITEM_VISIT_BYTES
 

@@ -20,8 +20,9 @@ const OVERFULL = 0.9
 const OF_FREE = 1 / 4
 
 /**
- * A script that has added this much, and half the heap, is stopped without a collection, which
- * would stall the node for seconds. V8 lets the heap grow so far only if much of that is alive.
+ * A script that has added more than these bytes, and more than half the heap's limit, is stopped
+ * without a collection, which would stall the node for seconds. V8 allows such growth only if much
+ * of the added memory is alive.
  */
 const HOARDED_BYTES = 512 * 1024 * 1024
 

@@ -6,7 +6,7 @@ import { Endpoints } from "../../service/Endpoints.js"
 import * as AsyncContext from "../AsyncContext.js"
 import * as SystemTime from "../SystemTime.js"
 
-/** A batch is sent so long after its first use. */
+/** Time from the first use in a batch until the batch is sent. */
 const BATCH_MILLIS = 25
 
 export const layer: Layer.Layer<never, never, LocalStore | Endpoints> = Layer.effectDiscard(

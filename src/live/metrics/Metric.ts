@@ -32,9 +32,9 @@ export type Value = number | string | Histogram | undefined
 export interface Metric<S> {
   /** A `text` is only for `INFO`. */
   readonly type: "counter" | "gauge" | "histogram" | "text"
-  /** Its name in `INFO`; empty if `INFO` lacks it. */
+  /** The metric's name in `INFO`; empty if `INFO` lacks it. */
   readonly field: string
-  /** Its name for Prometheus, after `raftcache_`; empty if Prometheus lacks it. */
+  /** The metric's name for Prometheus, after `raftcache_`; empty if Prometheus lacks it. */
   readonly metric: string
   readonly help: string
   readonly read: (source: S) => Value

@@ -4,10 +4,13 @@ import * as Background from "../../service/Background.js"
 import type { SnapshotPace } from "../SnapshotPace.js"
 import * as Ticker from "../Ticker.js"
 
-/** A digest works for this long at a time. */
+/** Length of a slice: the time for which a digest works without a rest. */
 const SLICE_MICROS = 1_000
 
-/** It then rests so many times as long, unless the values that its view holds take much memory. */
+/**
+ * Length of the rest after a slice, as a multiple of the slice's duration. A digest does not rest
+ * if the values that its view holds take much memory.
+ */
 const REST_FACTOR = 29
 
 /** A slice seems longer if the process was paused in it. */

@@ -16,7 +16,10 @@ const LOSING_RATIO = 0.9
 /** One that is a whole period behind must gain ground. */
 const GAINING_RATIO = 1.1
 
-/** A follower that takes so many times the writes catches up within the bound of the disk. */
+/**
+ * Ratio of a follower's rate to the rate of writes at which the follower catches up within the
+ * bound of the disk.
+ */
 const SUFFICIENT_RATIO = 2
 
 /** In bytes a second. */

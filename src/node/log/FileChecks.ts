@@ -10,7 +10,9 @@ import type { Segment } from "./Segment.js"
 import * as SnapshotFiles from "./SnapshotFiles.js"
 import * as StorageFailure from "./StorageFailure.js"
 
-/** So much is read at a time, unless a frame is longer. A backup waits for a quick check. */
+/**
+ * Bytes that each mode reads at a time, unless a frame is longer. A backup waits for a quick check.
+ */
 const READ_BYTES: Readonly<Record<CheckMode, number>> = { quick: 4 << 20, thorough: 1 << 20 }
 
 /** A thorough check reads at most 10 MB a second. */

@@ -12,7 +12,10 @@ import * as StorageFailure from "./StorageFailure.js"
 
 export const FILE = "replaced"
 
-/** So many bytes tell the original from a copy that has run and has written other entries. */
+/**
+ * Number of bytes at the end of the segment that the mark covers. They tell the original from a
+ * copy that has run and has written other entries.
+ */
 export const END_BYTES = 4096
 
 /** `end` has the bytes of the segment `file` from `offset` on. */

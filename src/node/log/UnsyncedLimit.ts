@@ -9,7 +9,10 @@ export const TARGET_MILLIS = 500
 /** Smaller syncs would mostly measure the latency of the disk, and not its throughput. */
 export const LEAST_BYTES = 512 << 10
 
-/** A quick sync says little about a much larger one, so it allows only so many times its size. */
+/**
+ * The limit that a quick sync allows, as a multiple of its size. A quick sync says little about a
+ * much larger one.
+ */
 const GROWTH = 2
 
 /**
@@ -17,7 +20,10 @@ const GROWTH = 2
  */
 const TARGET_PER_SMALLEST = 1.5
 
-/** One small sync between large ones must not undo the growth, so it keeps this much. */
+/**
+ * Share of the limit that a quick sync keeps at least, because one small sync between large ones
+ * must not undo the growth.
+ */
 const KEPT_SHARE = 7 / 8
 
 /** Whether a sync has taken too long for the limit to grow fully. */

@@ -12,10 +12,16 @@ import type { ApplySteps } from "../ApplySteps.js"
 import type { CorePort } from "../CorePort.js"
 import type { Sender } from "./Sender.js"
 
-/** A proof lasts for one request timeout, in which the node asks for so many new ones. */
+/**
+ * Number of new proofs that the node asks for in one request timeout, which is how long a proof
+ * lasts.
+ */
 const PROBES_PER_TIMEOUT = 4
 
-/** While requests wait, their deadlines and retries are checked so often in a request timeout. */
+/**
+ * Number of times in a request timeout that the deadlines and retries of waiting requests are
+ * checked.
+ */
 const CHECKS_PER_TIMEOUT = 20
 
 type Applying = Pick<ApplySteps, "isBusy" | "needsVerdict" | "searched">

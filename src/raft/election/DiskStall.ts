@@ -26,12 +26,16 @@ const LEADER_PATIENCE_TIMEOUTS = 3
 export const leaderStalledAt = ({ config, writes }: State): number =>
   (writes[0]?.since ?? Infinity) + LEADER_PATIENCE_TIMEOUTS * config.electionTimeoutTicks
 
-/** After a shared stall, the leader's disk may recover so many election timeouts later. */
+/**
+ * Number of election timeouts by which the leader's disk may recover later than the other disks,
+ * after a shared stall.
+ */
 const RECOVERY_TIMEOUTS = 2
 
 /**
- * Nodes that run ahead do not defer their syncs in step, so in overload the leader's disk may be a
- * whole sync behind. It then gets twice the time, but at most so many ticks more.
+ * Maximum number of ticks that are added to the leader's time to recover. Nodes that run ahead do
+ * not defer their syncs in step, so in overload the leader's disk may be a whole sync behind. The
+ * disk then gets twice the time, within this limit.
  */
 const DEFERRED_SYNC_TICKS = 60
 
@@ -44,8 +48,9 @@ const recoveryTicks = (state: State): number => {
 }
 
 /**
- * Followers get a large batch in parts, and store the last ones without a sync. The leader writes
- * it at once, and waits for the sync. So it gets another election timeout for so many bytes.
+ * Bytes of a write for which the leader's disk gets one more election timeout. Followers get a
+ * large batch in parts, and store the last ones without a sync. The leader writes the batch at
+ * once, and waits for the sync.
  */
 const BYTES_PER_TIMEOUT = 2 << 20
 

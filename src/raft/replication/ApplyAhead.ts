@@ -16,7 +16,7 @@ import * as Progresses from "./Progress.js"
 import * as Replication from "./Replication.js"
 import * as Window from "./Window.js"
 
-/** A disk is late when a write has waited for so many ticks. */
+/** Number of ticks that a write must have waited for its disk to count as late. */
 const LATE_TICKS = 2
 
 /**

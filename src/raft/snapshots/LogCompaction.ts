@@ -34,8 +34,9 @@ export const retryAfter = ({ config, now }: State, failures: number): number =>
 export const POSTPONED_GROWTH = 2
 
 /**
- * A snapshot of so many times `snapshotBytes` is worth `snapshotEntries`, and a larger one more in
- * proportion. By default, a short entry then causes at most 537 bytes of snapshots.
+ * Size of a snapshot, as a multiple of `snapshotBytes`, up to which the next one is due after
+ * `snapshotEntries`. After a larger snapshot, the number of entries grows in proportion. By
+ * default, a short entry then causes at most 537 bytes of snapshots.
  */
 const PROPORTIONAL_FROM = 8
 

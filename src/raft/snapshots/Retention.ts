@@ -12,8 +12,8 @@ import type { State } from "../State.js"
 import type { Snapshot } from "./Snapshot.js"
 
 /**
- * A follower counts as gone when it has answered nothing for so many election timeouts. One long
- * entry can take many on a slow link.
+ * Number of election timeouts without an answer after which a follower counts as gone. One long
+ * entry can take many timeouts on a slow link.
  */
 const PATIENCE_TIMEOUTS = 100
 

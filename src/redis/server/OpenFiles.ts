@@ -51,8 +51,8 @@ export const clientsWithin = ({ limit, open }: Files): number => {
 }
 
 /**
- * Returns `wanted` if the limit on open files permits so many clients. Otherwise logs a warning and
- * returns the number that it permits.
+ * Returns the `wanted` number of clients if the limit on open files permits it. Otherwise logs a
+ * warning and returns the number that it permits.
  */
 export const limitClients = (wanted: number): Effect.Effect<number> =>
   Effect.suspend(() => {

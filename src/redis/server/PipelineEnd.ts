@@ -9,7 +9,7 @@
 
 const PIECE_BYTES = 4096
 
-/** A client that sends and reads nothing during so many polls is not waited for. */
+/** Maximum number of polls for which the server waits for a client that sends and reads nothing. */
 export const QUIET_POLLS = 20
 
 export class PipelineEnd {

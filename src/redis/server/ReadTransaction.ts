@@ -9,8 +9,10 @@ import { keepTransaction } from "../commands/DataCommands.js"
 import * as Requests from "./Request.js"
 
 /**
- * The commands run in one step. So many cannot exceed what the reads of an entry may examine
- * (kv/commands/EntryBudget.ts). A longer transaction goes through the log, which has that limit.
+ * Maximum number of commands in a transaction that runs as one read, in one step. Within this
+ * limit, the commands cannot exceed what the reads of an entry may examine
+ * (kv/commands/EntryBudget.ts). A longer transaction goes through the log, which enforces that
+ * budget.
  */
 export const CALLS_LIMIT = 128
 

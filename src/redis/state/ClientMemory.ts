@@ -25,7 +25,10 @@ const SNAPSHOT_FRACTION = 1 / 8
 /** Connections are closed until this fraction of their share is in use, so sorting is rare. */
 const RELIEVED = 7 / 8
 
-/** Beyond their share, the process is measured whenever the connections have taken this much. */
+/**
+ * Bytes that the connections may take between two measurements of the process, once they exceed
+ * their share.
+ */
 const MEASURE_BYTES = 256 * 1024
 
 /** What the unanswered requests of a connection may hold: usually, and beyond half of the share. */
@@ -57,7 +60,10 @@ export class ClientMemory {
   readonly #store: Metrics
   readonly #fullness: Fullness
   readonly #holders = new Set<Holder>()
-  /** Those in a long reply, with the fullness at which it ends. The next `check` sets that. */
+  /**
+   * The holders that are in a long reply, each with the fullness at which its reply is ended. The
+   * next `check` sets that fullness.
+   */
   readonly #ceilings = new Map<Holder, number | undefined>()
   #bytes = 0
   #unmeasuredBytes = 0

@@ -137,5 +137,5 @@ export const someWrite = requests(known.filter(({ kind }) => kind !== "Read"))
 
 export const someRead = requests(known.filter(({ kind }) => kind === "Read"))
 
-/** A SET with any options. It has so many that `someWrite` seldom uses each of them. */
+/** A SET with any options. SET has too many options for `someWrite` to use each of them often. */
 export const anySet = requests(known.filter(({ name }) => name === "set"))

@@ -40,7 +40,7 @@ export interface State {
    * command.
    */
   account: Size.Account
-  /** That of the last command. */
+  /** The feature level of the last command. */
   featureLevel: number
   /** Events that the last command has reported. */
   told: Array<string>

@@ -40,7 +40,7 @@ const RETRY_MILLIS = 100
 /** A holder of the lease works in steps of at most this time. */
 const WORK_MILLIS = 200
 
-/** A holder leaves up to so many writes unanswered when it releases the lease. */
+/** Maximum number of writes that a holder leaves unanswered when it releases the lease. */
 const BURST_WRITES = 6
 
 /** The longest burst of a process that overloads the cluster, and the longest gap after a burst. */

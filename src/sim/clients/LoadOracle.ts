@@ -38,7 +38,7 @@ interface Ended {
 export interface Asker {
   readonly name: string
   readonly process: number
-  /** That of its near cache, or 0. */
+  /** The maximum age of values in the asker's near cache, or 0 if it has none. */
   readonly maxAgeMillis: number
   readonly transaction?: number | undefined
 }

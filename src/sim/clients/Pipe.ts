@@ -9,7 +9,7 @@ import { NO_NODE } from "../engine/Timeline.js"
 /** How long TCP waits before it sends a lost segment again. */
 export const RETRANSMIT_MICROS = 200_000
 
-/** After so many losses in a row, the pipe is silent for ever. */
+/** Default number of losses in a row after which the pipe is silent for ever. */
 const RETRANSMITS_LIMIT = 50
 
 interface Segment {

@@ -3,7 +3,7 @@ import { TICK_MILLIS } from "../../node/Ticker.js"
 import type { Scenario } from "../faults/Scenario.js"
 import type { Host } from "./Host.js"
 
-/** A node may be late by this share of its request timeout, and by so many ticks. */
+/** A node may be late by `share` of its request timeout, plus `ticks`. */
 const LATE = { share: 0.1, ticks: 2 }
 
 /** In true time. The simulator itself may run the timer of the node late. */

@@ -72,7 +72,7 @@ export class World {
     this.#expectedMessages = 0
   }
 
-  /** Allows so many more messages before the next progress, because a fault causes them. */
+  /** Allows `count` more messages before the next progress, because a fault causes them. */
   expectMessages(count: number): void {
     this.#expectedMessages += count
   }

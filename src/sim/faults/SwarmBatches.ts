@@ -17,7 +17,7 @@ const EXPIRING_PER_MILLE = 150
 const STRINGS = ["k1", "k2", "c1"]
 const OTHERS = ["l1", "s1", "z1", "g1", "p1", "x1", "h2"]
 
-/** These keys are removed first, because of their names. The other keys wait for them. */
+/** Keys that are removed first, because of their names. The other keys wait for them. */
 const FIRST = Array.from({ length: 12 }, (_, at) => `a${at}`)
 
 export const tune = (dice: Dice, scenario: Scenario, application: Application): Scenario => {

@@ -26,7 +26,9 @@ const REQUEST_TIMEOUT_MILLIS = 1_000
 /** The surge begins after the first election. */
 const SURGE = { fromMicros: 2_000_000, micros: 4_000_000 }
 
-/** Faults begin so much later, because admission needs a leader for some round trips. */
+/**
+ * Time by which all faults are postponed, because admission needs a leader for some round trips.
+ */
 const CALM_MICROS = 3_000_000
 
 /** Redis clients and clients of `connect` overload slow disks by themselves. */

@@ -55,7 +55,8 @@ const drawLimits = (dice: Dice): Partial<Scenario["limits"]> => ({
   inflightAppends: dice.weighted([[1, 1], [dice.between(2, 5), 1], [64, 2]]),
   applyBytes: dice.weighted([[1, 1], [dice.between(50, 400), 1], [1 << 20, 2]]),
   uncommittedBytes: dice.weighted([[dice.between(500, 4_000), 1], [1 << 26, 4]]),
-  // Either so small that nearly every outage spans a snapshot, or so large that none is taken.
+  // `snapshotEntries` is either small enough that nearly every outage spans a snapshot, or too
+  // large for any snapshot to be taken.
   snapshotEntries: dice.weighted([
     [dice.between(3, 10), 3],
     [dice.between(10, 40), 3],

@@ -1,7 +1,8 @@
 /**
- * The capacity of a simulated link: one direction between two nodes. It carries so many bytes in a
- * second, and messages wait for it in the order in which they were sent. As in live/tcp/TcpLink.ts,
- * a full queue drops its oldest messages, and a short queue waits for a peer that is down.
+ * The capacity of a simulated link: one direction between two nodes. It carries a limited number of
+ * bytes in a second, and messages wait for it in the order in which they were sent. As in
+ * live/tcp/TcpLink.ts, a full queue drops its oldest messages, and a short queue waits for a peer
+ * that is down.
  *
  * A wire makes no random choices, and causes no events while it has no rate.
  */

@@ -10,8 +10,10 @@ import * as Proposal from "../../wire/Proposal.js"
 import type { World } from "../engine/World.js"
 import { nodeId } from "../faults/Scenario.js"
 
-/** A link may carry so many times the lacking bytes, and a few copies of short messages. */
+/** Maximum bytes that a link may carry, as a multiple of the bytes that were lacking. */
 const SENT_FACTOR = 1.25
+
+/** Further bytes that a link may carry, for a few copies of short messages. */
 const SPARE_BYTES = 16_384
 
 /** What one process has sent to another one. */

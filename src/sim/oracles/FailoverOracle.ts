@@ -11,7 +11,10 @@ import type { World } from "../engine/World.js"
 /** An election without a collision takes less than this part of a heartbeat interval. */
 const QUICK_HEARTBEATS = 0.8
 
-/** More than two survivors may split their votes. Then they have so many heartbeat intervals. */
+/**
+ * Number of heartbeat intervals in which the survivors must elect a leader after a split vote,
+ * which more than two survivors may have.
+ */
 const SPLIT_HEARTBEATS = 4
 
 /** A running process, and the leader whose refusal has freed it to vote. */

@@ -10,13 +10,16 @@ import type { World } from "../engine/World.js"
 import type { Scenario } from "../faults/Scenario.js"
 import type { DurableState } from "./DurableState.js"
 
-/** A node applies an entry within so many election timeouts. It may be cut off for one of them. */
+/**
+ * Number of election timeouts within which a node must apply an entry. It may be cut off for one of
+ * them.
+ */
 const APPLY_TIMEOUTS = 4
 
 /** A transfer has one election timeout, and its target may catch up for another. */
 const TRANSFER_TIMEOUTS = 2
 
-/** Quick disks and links take at most so long on average. */
+/** Maximum average delay of a disk or a link that counts as quick. */
 const QUICK_MICROS = 1_000
 
 /** A program may have adjusted a drawn scenario, so that more is slow than one disk at a time. */

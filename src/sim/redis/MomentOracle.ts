@@ -15,7 +15,10 @@ import type { LeaderTime, Moment } from "./Transcript.js"
 /** The promised bound, and a millisecond for each clock that is rounded. */
 const BOUND_MILLIS = 50 + 3
 
-/** A follower relies for so long on a reading of the leader's clock, including its round trip. */
+/**
+ * Time for which a follower relies on a reading of the leader's clock, including the reading's
+ * round trip.
+ */
 const READING_MILLIS = 3_100
 
 /** Undefined without a leader, or if its clock has lately jumped, or is overruled. */

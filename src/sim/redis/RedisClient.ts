@@ -20,7 +20,9 @@ const LIVES_MICROS = [200_000, 3_000_000] as const
 
 const PIPELINE_LENGTHS = [1, 1, 3, 8] as const
 
-/** A client that does not wait for replies still sends nothing while so many are missing. */
+/**
+ * Limit on missing replies, at which even a client that does not wait for replies stops sending.
+ */
 const UNANSWERED_LIMIT = 12
 
 /** Share of the pipelines that a bulk load follows, if the disks have a throughput. */

@@ -34,7 +34,8 @@ const SCRIPTS: ReadonlyArray<string> = [
    return redis.call("set", KEYS[1], redis.sha1hex(calls() .. calls()))`,
   `redis.pcall("select", #ARGV % 3)
    return redis.call(unpack(ARGV))`,
-  // These are on trial, and write in several steps, so replicas stop them after different writes.
+  // The next scripts go on trial, and write in several steps, so replicas stop them after different
+  // writes.
   `for step = 1, 4 do
      redis.pcall(unpack(ARGV))
      redis.call("publish", "steps", redis.call("rpush", KEYS[1] .. "s", step))

@@ -13,7 +13,10 @@ import * as EntryModel from "../cache/EntryModel.js"
 import * as TypesModel from "./TypesModel.js"
 import * as TypesRequests from "./TypesRequests.js"
 
-/** So low that entries pause and reads are deferred, but so high that few are refused. */
+/**
+ * The limits are low enough that entries pause and reads are deferred, but high enough that few are
+ * refused.
+ */
 export const limits: Limits = {
   ...EntryModel.limits,
   lookedAtOnceBytes: 300,

@@ -53,7 +53,10 @@ const where = (isWanted: (command: DataCommand) => boolean, mostTimes?: number) 
 
 const TYPES: ReadonlyArray<DataCommand["group"]> = ["list", "set", "sorted-set", "stream"]
 
-/** Most writes remove something. These are drawn so often that values grow all the same. */
+/**
+ * Commands that add items. Most writes remove something, so these commands are drawn often enough
+ * for values to grow all the same.
+ */
 const ADDING: ReadonlyArray<string> = "rpush sadd zadd geoadd xadd hset xgroup|create".split(" ")
 
 const choices: ReadonlyArray<readonly [weight: number, ReadonlyArray<MakeWords>]> = [

@@ -19,8 +19,10 @@ const GAP_MICROS = 700_000
 /** Mean duration of a fault. Pauses must now and then outlast a lease of some seconds. */
 const DURATION_MICROS = 1_500_000
 
-/** An outage begins after this mean time, unless a request has brought it. It lasts so long. */
+/** Mean time until an outage begins, unless a request has caused it earlier. */
 const OUTAGE_GAP_MICROS = 3_000_000
+
+/** The possible durations of an outage. */
 const OUTAGE_SECONDS = [0.5, 1, 2, 4, 8, 16, 32] as const
 
 type Weights = Readonly<Partial<Record<Fault | "node", number>>>

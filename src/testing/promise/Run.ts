@@ -38,7 +38,7 @@ export class Run {
   readonly history: History
   readonly ports: RedisPorts
   readonly embedded: EmbeddedNodes
-  /** Those of the nodes come first. */
+  /** All machines of the run. The machines of the nodes come first. */
   readonly machines: Array<SimMachine> = []
   readonly parts: Parts
   readonly servers: Servers

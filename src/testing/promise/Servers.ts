@@ -83,7 +83,7 @@ export class Servers {
     return close
   }
 
-  /** Those to other processes. */
+  /** The connections of `process` to other processes. */
   connectionsOf(process: SimProcess | undefined): ReadonlyArray<WireEnd> {
     return [...this.#parts.ends].filter((end) =>
       end.process === process && end.other.process !== process

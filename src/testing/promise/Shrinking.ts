@@ -38,7 +38,7 @@ const traitsOf = (error: unknown): string => {
 }
 
 /**
- * Leaves out ever smaller groups of faults, the last ones first, in at most so many runs. `run`
+ * Leaves out ever smaller groups of faults, the last ones first, in at most `runs` attempts. `run`
  * runs the seed with these faults only. Its failure counts if it has the traits of the first one.
  */
 export const shrink = async <A extends Failed>(

@@ -60,7 +60,10 @@ const ESCAPED = {
   unhandledRejection: "an unhandled rejection"
 }
 
-/** Those of node:assert and of the test runners. No handler of the application may hide one. */
+/**
+ * Whether an error is a failed assertion of node:assert or of a test runner. No handler of the
+ * application may hide such an error.
+ */
 const isAssertion = (error: unknown): boolean =>
   Object(error).name === "AssertionError" || "matcherResult" in Object(error)
 
@@ -82,7 +85,10 @@ export class SimProcess {
   /** What its programs get. */
   readonly handle: Process
   readonly stopping = new AbortController()
-  /** These are as on `process` and `performance`. */
+  /**
+   * The fields from `events` to `exitCode` simulate their counterparts on `process` and
+   * `performance`.
+   */
   readonly events = new EventEmitter()
   readonly pid: number
   readonly startedMicros: number

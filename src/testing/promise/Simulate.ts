@@ -20,7 +20,10 @@ const DIFFERENT =
   "simulation, such as the state of a module, or a Date.now or Math.random that was saved " +
   "in a variable before the run."
 
-/** These kinds are no events: they hold for a whole run. A reduced run names them like faults. */
+/**
+ * Kinds of faults that are not events, but hold for a whole run. A reduced run names them like
+ * faults.
+ */
 const CONDITIONS: ReadonlyArray<string> = ["messages", "clock"]
 
 const MAY_SHRINK = "To reduce this to the faults that it needs, set the option shrinkRuns: 30."

@@ -11,7 +11,10 @@ import type { Run } from "./Run.js"
 import type { SimProcess } from "./SimProcess.js"
 import type { Open, Wire, WireHandlers } from "./Wire.js"
 
-/** The n-th request of a machine is struck once in n + so many. Seeds take these in turn. */
+/**
+ * The n-th request of a machine is struck with a probability of 1 / (n + x), where x is one of
+ * these numbers. Seeds take the numbers in turn.
+ */
 const REQUEST_ODDS = [4, 0.1, 0.1, 0.3, 0.5] as const
 
 /** The same for the n-th message of a connection. Each break adds to it for the whole machine. */

@@ -16,8 +16,10 @@ const RESTART_MICROS = 1_000_000
 /** A process that exits within this time has exited at its start. */
 const START_MICROS = 30_000_000
 
-/** After so many exits in a row, a failure names them, and a warning does. */
+/** Number of exits in a row from which a failure names them. */
 const REPORTED_EXITS = 2
+
+/** Number of exits in a row at which a warning names them. */
 const WARNED_EXITS = 10
 
 /** The test fails if nothing but these exits could happen for this time. */
@@ -37,7 +39,7 @@ interface Exits {
   readonly firstMicros: number
   /** When something else was last going on that could have helped. */
   readonly hopeMicros: number
-  /** These describe the last process. */
+  /** `how`, `output` and `ranMicros` describe the last process. */
   readonly how: number | string
   readonly output: string
   readonly ranMicros: number

@@ -6,7 +6,7 @@ import type { History } from "./History.js"
 import type { SimProcess } from "./SimProcess.js"
 import type { Wire, WireHandlers } from "./Wire.js"
 
-/** A writer waits while the other end has not read so many bytes. */
+/** Number of bytes that the other end has not read, at which a writer waits. */
 const WINDOW_BYTES = 1024 * 1024
 
 /** The history shows the beginning of each write, without the headers of HTTP. */

@@ -14,7 +14,7 @@ import { JsonSettings, NULL } from "./JsonSettings.js"
 /** An estimate of the memory of the functions that `cjson.new` makes. */
 const INSTANCE_BYTES = 2_048
 
-/** An error shows only this much of an unknown word. */
+/** Maximum bytes of an unknown word that an error shows. */
 const SHOWN_BYTES = 100
 
 /** Changes a setting unless the argument is nil, and returns the setting. */

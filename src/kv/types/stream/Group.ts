@@ -154,7 +154,7 @@ export class Group {
     const owned = () => this.#ownedBy(consumer, StreamId.MIN, StreamId.MAX, (id) => id).take(count)
     const ids = [...owned().items()]
     for (const id of ids) this.#tree.remove(this.#tree.rankOf(this.#keyOf(id)))
-    // These removals have changed the ranks of the span.
+    // Removing the pending entries has changed the ranks, so the span is looked up again.
     owned().remove()
   }
 

@@ -46,7 +46,7 @@ const SHORT_ZEROS_LIMIT = 64
 const VALUES_LIMIT = 4
 const SPARSE_VALUE_LIMIT = 32
 
-/** After a change, Redis tries so many times to join a run with the next one. */
+/** Number of times that Redis tries to join a run with the next one after a change. */
 const JOINS_LIMIT = 5
 
 const runOf = (value: number, length: number): ReadonlyArray<number> => {

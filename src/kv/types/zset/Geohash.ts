@@ -40,7 +40,10 @@ export const cellOf = ({ latitude, longitude }: Position, depth: number): Cell =
   depth
 })
 
-/** The cell so many steps to the east and the north. The map wraps around in both directions. */
+/**
+ * The cell that lies `east` columns to the east and `north` rows to the north. The map wraps around
+ * in both directions.
+ */
 export const neighbourOf = ({ column, depth, row }: Cell, east: number, north: number): Cell => {
   const moved = (index: number, by: number): number =>
     by === 0 ? index : index + by & (1 << depth) - 1

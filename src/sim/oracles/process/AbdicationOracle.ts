@@ -22,10 +22,16 @@ const STALLED_TIMEOUTS = 4
 /** The same after the other voters have stopped waiting for their disks. */
 const RECOVERY_TIMEOUTS = 2
 
-/** Under `everysec` and `Limits.aheadBytes` it gets as long again, up to so many ticks. */
+/**
+ * Under `everysec` and `Limits.aheadBytes`, the leader gets twice the time to recover. This is the
+ * maximum number of ticks that are added.
+ */
 const DEFERRED_SYNC_TICKS = 60
 
-/** In that mode, a write also gets another election timeout for so many bytes. */
+/**
+ * Bytes of a write for which the leader gets one more election timeout, under `everysec` and
+ * `Limits.aheadBytes`.
+ */
 const BYTES_PER_TIMEOUT = 2 << 20
 
 /** A leader may step down this number of ticks too late, because its clock advances in steps. */

@@ -15,7 +15,7 @@ const DEFERRED_KINDS = 6
 /** A leader may be this share of a window ahead of its disk. */
 const LEAD_SHARE = 1 / 8
 
-/** A voter counts as reachable for so many heartbeat intervals after an answer. */
+/** Number of heartbeat intervals after an answer for which a voter counts as reachable. */
 const LATE_HEARTBEATS = 2
 
 /** A write that was requested, and is not durable. */

@@ -18,7 +18,10 @@ const HOLD_MILLIS = 600_000
 /** A hold may end if a restart would replay for twice its length. */
 const WORK_BYTES_PER_HOLD_MILLI = 2 * 512_000
 
-/** A leader may wait for a follower until its log has so many times the usual length. */
+/**
+ * Maximum length of the log of a leader that waits for a follower, as a multiple of the usual
+ * length.
+ */
 const LEADER_GROWTH = 2
 
 /** The number of entries between snapshots grows from this multiple of `snapshotBytes` on. */
@@ -38,7 +41,7 @@ export class CompactionOracle implements StepOracle {
   /** The size of the store before the last command, and its largest one. */
   #storeBytes = 0
   #peakBytes = 0
-  /** Its size before a flush that the core has yet to learn of. */
+  /** The size of the store before a flush that the core has yet to learn of. */
   #flushedBytes: number | undefined
   #lastHold: Hold | undefined
   #holds: ReadonlyArray<Hold> = []

@@ -7,7 +7,9 @@ import type { World } from "../../engine/World.js"
 import { hasStored, isReceipt } from "./AbdicationOracle.js"
 import type { StepOracle, Stepped } from "./StepOracle.js"
 
-/** An extension ends at most so many election timeouts after the target's last progress. */
+/**
+ * Maximum number of election timeouts from the target's last progress to the end of an extension.
+ */
 const STALL_TIMEOUTS = 3
 
 /** With `Limits.aheadBytes`, a follower also sends receipts when it has all that was sent. */

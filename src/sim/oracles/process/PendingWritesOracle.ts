@@ -17,7 +17,10 @@ interface Open {
   isPassed: boolean
 }
 
-/** A node may put off its review of so many waiting writes. */
+/**
+ * Orphans are due for refusal after `ticks` without a leader. With `manyWrites` or more waiting
+ * writes, a node may put off its review.
+ */
 const ORPHANS = { ticks: toTicks(2_000), manyWrites: 1_024 }
 
 const bytesOf = (all: ReadonlyArray<{ readonly bytes: number }>): number =>

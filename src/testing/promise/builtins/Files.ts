@@ -14,12 +14,15 @@ import * as NodeInternals from "./NodeInternals.js"
 import * as OpenFiles from "./OpenFiles.js"
 import type { Route } from "./Routing.js"
 
-/** These modules of Node.js only read, and bypass the replaced functions. */
+/**
+ * Matches a stack from the modules of Node.js that only read, and bypass the replaced functions.
+ */
 const READERS = /^.*\n(.*async_hooks.*\n)*.*node:internal\/fs\/(dir|read\/context):/
 
 /**
- * So many requests of a process take no time, so that a shared module which reads its files once
- * does not change the first run. Later ones take a turn, so that a loop cannot stop the clock.
+ * Number of initial requests of a process that take no time, so that a shared module which reads
+ * its files once does not change the first run. Later ones take a turn, so that a loop cannot stop
+ * the clock.
  */
 const FREE_REQUESTS = 1_000
 

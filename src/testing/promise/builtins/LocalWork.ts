@@ -34,7 +34,10 @@ const lookUp = (name: string): dns.LookupAddress =>
 
 const OUTPUTS: ReadonlyArray<unknown> = [1, 2]
 
-/** After so many writes at one simulated moment, time passes, so a loop cannot stop the clock. */
+/**
+ * Maximum number of writes at one simulated moment. After them, time passes, so that a loop cannot
+ * stop the clock.
+ */
 const WRITES_AT_ONCE = 1_000
 const WRITES_MILLIS = 20
 

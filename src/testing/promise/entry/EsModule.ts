@@ -81,7 +81,7 @@ export class EsModule implements Imported {
         await this.#run()
         this.#state = {}
       })()
-      // Its importer may already have failed because of another module.
+      // The module's importer may already have failed because of another module.
       waiting.catch(() => {})
       this.#state = { waiting }
       return waiting

@@ -98,7 +98,8 @@ export class ModuleSyntax {
         if (node.exported) this.#exported.set(nameOf(node.exported), valueOf())
       }
     }
-    // Its last edit must follow that of an imported name which ends at the same place.
+    // The last edit of a default export must follow the edit of an imported name that ends at the
+    // same place.
     for (const node of program.body) {
       if (node.type === "ExportDefaultDeclaration") this.#addDefault(node)
     }

@@ -8,7 +8,9 @@ import * as NodeInternals from "../builtins/NodeInternals.js"
 import type { SimProcess } from "../SimProcess.js"
 import * as Turns from "../Turns.js"
 
-/** For so long at most, simulated time waits for the callbacks that a loading has scheduled. */
+/**
+ * Maximum real time for which simulated time waits for the callbacks that a loading has scheduled.
+ */
 const SETTLING_MILLIS = 1_000
 
 const POLL_MILLIS = 2

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 import { realProcess } from "../Turns.js"
 
-/** That of Jest lacks this class. */
+/** Jest's version of `node:module` lacks this class. */
 const { SourceMap } = realProcess.getBuiltinModule("node:module")
 
 const MAP_URL = /(?:^|\n)\/\/# sourceMappingURL=(?:data:.*base64,(\S*)|(\S+))\s*$/

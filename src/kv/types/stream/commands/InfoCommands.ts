@@ -45,7 +45,10 @@ function* replyMap(reply: Reply, fields: Readonly<Record<string, Field>>): Steps
   }
 }
 
-/** A map takes so long that each is a step. A dry run cannot pause, and limits the cost instead. */
+/**
+ * Replies one map for each item. A map takes long enough to be a step of its own. A dry run cannot
+ * pause, and limits the cost instead.
+ */
 function* replyMaps<A>(
   { reply, store }: Context,
   span: Span<A>,

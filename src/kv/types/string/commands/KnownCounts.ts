@@ -7,8 +7,10 @@ import type { Key } from "../../../../contract/Key.js"
 import type { Context } from "../../../commands/DataCommand.js"
 import type { KeysView } from "../../../store/KeysView.js"
 
-/** For each database, so many keys are remembered, if their names are no longer than this. */
+/** Maximum number of keys that are remembered for each database. */
 const KEYS_LIMIT = 1024
+
+/** Maximum length of the name of a remembered key. */
 const NAME_LIMIT_BYTES = 256
 
 interface Known {

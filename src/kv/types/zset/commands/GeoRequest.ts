@@ -54,7 +54,7 @@ const boxAt = (words: Words, at: number): Shape | string => {
   return { isBox: true, halfWidth: width / 2, halfHeight: height / 2, unitMeters }
 }
 
-/** These stand for arguments that Redis does not check if the key does not exist. */
+/** Placeholders for the arguments that Redis does not check if the key does not exist. */
 const ANYWHERE: Position = { longitude: 0, latitude: 0 }
 const ANY_SHAPE: Shape = { isBox: false, halfWidth: 0, halfHeight: 0, unitMeters: 1 }
 

@@ -48,7 +48,7 @@ export const numberIn = (word: Uint8Array): string =>
 /** Parses a score or a weight. */
 export const scoreOf = (word: Uint8Array): number | undefined => Double.parse(numberIn(word))
 
-/** So many digits tell all doubles apart. */
+/** Number of significant digits that tells all doubles apart. */
 const SCORE_DIGITS = 17
 
 export const scoreText = (score: number): string => Double.general(score, SCORE_DIGITS)
