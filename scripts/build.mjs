@@ -189,7 +189,9 @@ const bundleForPromises = async () => {
   rmSync(split, { recursive: true })
 }
 
-/** These get their cache from the application, and so contain neither Effect nor a node. */
+/**
+ * Whether a module gets its cache from the application, and so contains neither Effect nor a node.
+ */
 const takesCache = (module) => /^adapters\/(?!effect\/)/.test(module)
 
 const bundle = async () => {

@@ -114,6 +114,6 @@ export const load = async (options) => {
 const FILLING = { operation: "set", connections: 32, pipeline: 4, keys: 1e9, valueBytes: 4_000 }
 const KEY_BYTES = FILLING.valueBytes + 60
 
-/** Writes so many MiB of new keys. */
+/** Writes `mb` MiB of new keys. */
 export const fillStore = (port, mb) =>
   load({ ...FILLING, port, requests: Math.round(mb * 2 ** 20 / KEY_BYTES) })

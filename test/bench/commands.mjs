@@ -24,7 +24,7 @@ const SIZES = [
   { items: 10_000, valueBytes: 100_000 }
 ]
 
-/** A pipeline doubles until it takes this long, or has so many samples. */
+/** A pipeline doubles until it takes `PIPELINE_MILLIS`, or has `PIPELINE_LIMIT` samples. */
 const PIPELINE_MILLIS = 10
 const PIPELINE_LIMIT = 256
 

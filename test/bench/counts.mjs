@@ -22,7 +22,10 @@ const LIMIT = 10
 
 const REQUESTS = 3
 const LEAST_MICROS = 4_000
-/** A high multiple is measured so often, and the lowest counts: the first runs are not compiled. */
+/**
+ * Maximum number of measurements of a high multiple. The lowest result counts, because the first
+ * runs are not compiled.
+ */
 const TRIES = 5
 
 /** The number of items in each collection and of other keys, and the name of an item. */
@@ -66,7 +69,7 @@ const filled = (count, nameOf) => {
 
 const SCRIPT = "for _ = 1, KEYS[1] do redis.pcall(unpack(ARGV)) end"
 
-/** Runs the request so often in one script, and undoes that. Returns the time and the work. */
+/** Runs the request `calls` times in one script, and undoes that. Returns the time and the work. */
 const run = (store, words, calls) => {
   const entry = encode("EVAL", SCRIPT, "1", String(calls), ...words)
   const [beganAt, used] = [performance.now(), process.cpuUsage()]

@@ -34,7 +34,7 @@ const { values: flags } = parseArgs({
 
 const VALUE = "v".repeat(2_000)
 const AT_ONCE = 20
-/** The drawn keys are so many times as many as fit. */
+/** Number of keys to draw from, as a multiple of the number that fits. */
 const ZIPF_TIMES = 20
 
 const keyOf = (number) => `k:${String(number).padStart(10, "0")}`

@@ -24,7 +24,10 @@ const { values: flags } = parseArgs({
 const MIB = 2 ** 20
 /** What a key takes besides its value. */
 const KEY_BYTES = 60
-/** So much is written while the follower is paused that it needs a snapshot. */
+/**
+ * Data that is written while the follower is paused, as a multiple of `flags.mb`. It is enough that
+ * the follower needs a snapshot.
+ */
 const PAUSED_TIMES = 2.5
 const LOOK_MILLIS = 100
 

@@ -14,7 +14,7 @@ import { row } from "./Table.mjs"
 const { values: flags } = parseArgs({ options: { mb: { type: "string", default: "256,2560" } } })
 
 const COUNTING = { operation: "incr", connections: 32, pipeline: 32, keys: 1_000, valueBytes: 1 }
-/** The node is asked for its latest snapshot after so many writes. */
+/** Number of writes after which the node is asked for its latest snapshot. */
 const ROUND_WRITES = 51_200
 const CYCLES = 2
 const LATE_IN_CYCLE = 0.9

@@ -29,7 +29,7 @@ const { positionals, values: flags } = parseArgs({
 const CASES = ["ioredis:disk:2", "ioredis:disk:5", "connect:disk:2", "connect:disk:5"]
 const CLIENTS = 12
 const VALUE_BYTES = 50_000
-/** A write takes so much of the log, with its script and its headers. */
+/** Bytes that a write takes in the log, with its script and its headers. */
 const ENTRY_BYTES = VALUE_BYTES + 250
 const LOADS = {
   disk: {

@@ -47,7 +47,7 @@ export class FaultyCluster extends Cluster {
     this.nodes = numbers.map((number) => this.#node(number, `n${number}`, ["--peers", peers]))
   }
 
-  /** Its number in the network. */
+  /** The node's number in the network. */
   numberOf(node: Node): number {
     return this.nodes.indexOf(node) + 1
   }

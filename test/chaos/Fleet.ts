@@ -20,7 +20,10 @@ export interface Plan {
   readonly clients: number
   /** The program of the clients. */
   readonly script: string
-  /** Its arguments. Clients are numbered from 0, and `at` has the addresses of the servers. */
+  /**
+   * The arguments of a client's program. Clients are numbered from 0, and `at` has the addresses of
+   * the servers.
+   */
   readonly words: (client: number, at: string) => ReadonlyArray<string>
   /** What it prints when it has connected. */
   readonly ready: RegExp

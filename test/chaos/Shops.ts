@@ -39,7 +39,7 @@ const BROWSERS = 4
 /** A browser stays at a shop for this many calls, so that it meets a warm near cache. */
 const LOOKS = 50
 const LOOK_MILLIS = 15
-/** One call of a browser in so many is a like. */
+/** Average number of calls of a browser for each call that is a like. */
 const LOOKS_PER_LIKE = 25
 const LIKE_MILLIS = 200
 /** With fewer hits, the run says too little about near caches. */
@@ -146,7 +146,8 @@ const customers = Array.from({ length: CUSTOMERS }, async (_, customer) => {
 const browsers = Array.from({ length: BROWSERS }, async () => {
   while (!isCalm) await browse(oneOf(shops, draw))
 })
-// These do not wait for each other, so the likes go on changing while some shops are cut off.
+// The likes do not wait for each other, so their count goes on changing while some shops are cut
+// off.
 const liking = setInterval(() => void look(oneOf(shops, draw), true), LIKE_MILLIS)
 for (let round = 0; round < rounds; round++) {
   for (const name of shuffled(Object.keys(all), draw)) {

@@ -34,7 +34,10 @@ const meanings: Readonly<Record<string, Meaning>> = {
   }
 }
 
-/** These cannot change. They repeat a flag, a limit or what other pages say, so they get no row. */
+/**
+ * Settings that cannot change. They repeat a flag, a limit or what other pages say, so they get no
+ * row.
+ */
 const fixed = [
   "maxclients",
   "bind",

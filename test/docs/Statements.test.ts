@@ -6,7 +6,7 @@ import * as Flags from "../../src/cli/Flags.js"
 import { serve } from "../redis/FakeServer.js"
 import { filesIn, linksOf, read } from "./Markdown.js"
 
-/** These pages name the flags of test scripts, and explain how feature levels work. */
+/** Matches the pages that name the flags of test scripts, and explain how feature levels work. */
 const FOR_DEVELOPERS = /^docs\/(adr\/|architecture|contributing\/)/
 
 const guides = ["README.md", ...filesIn("docs", ".md")].filter((page) => !FOR_DEVELOPERS.test(page))

@@ -99,7 +99,7 @@ const mistakes: Cases = [
   ),
   [["getMany", ["a", "b", "c"]], ["1", "1", undefined]],
   [["ttl", "a"], 60_000],
-  // These calls are odd, but do what they say.
+  // The next calls are odd, but do what they say.
   [["set", "b", "2", { ttl: 1_000, other: undefined }], REVISION],
   [["set", "b", "2", false], REVISION],
   [["delete", "b", { ttl: 1_000 }], { code: "Invalid" }],

@@ -27,6 +27,6 @@ export const byHand = (node: 1 | 2, data: string, peers = "$&"): string =>
 export const stopByHand = (node: 1 | 2): string =>
   `kill $(</run/n${node}.pid); tail --pid $(</run/n${node}.pid) -f /dev/null`
 
-/** Sets so many keys to values of 100 KB. */
+/** Sets `count` keys to values of 100 KB. */
 export const fill = (count: number): string =>
   `redis-benchmark -a $(</etc/raftcache/password) -t set -d 100000 -r 100000000 -c 4 -n ${count} --csv`

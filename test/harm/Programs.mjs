@@ -210,7 +210,7 @@ const bullMq = (connectionOf, options) => {
   return Object.assign(program, { prepare: loadBullMq })
 }
 
-/** Each of so many keys is asked for again after 3 s, and expires after 4 s. */
+/** Default number of keys. Each is asked for again after 3 s, and expires after 4 s. */
 const KEYS = 15
 const LOAD_MILLIS = 20
 

@@ -11,9 +11,9 @@ export const SEEDS = [2, 5, 10]
 const LEAST_SHARE = 0.2
 
 /**
- * Chance does not explain means that are so many standard errors apart (Welch's t), or samples of
- * which one is higher in this share of all pairs (Mann and Whitney's U). The second test finds a
- * harm that is always there, but whose size varies much.
+ * Chance does not explain means that are more than `LEAST_ERRORS` standard errors apart (Welch's
+ * t), or samples of which one is higher in a share `LEAST_PAIRS` of all pairs (Mann and Whitney's
+ * U). The second test finds a harm that is always there, but whose size varies much.
  */
 const LEAST_ERRORS = 5
 const LEAST_PAIRS = 0.98

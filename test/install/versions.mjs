@@ -40,7 +40,7 @@ const COMMANDS = [["npm", "test"], LONGER]
 
 const install = (folder, version) => {
   writeFileSync(join(folder, "package.json"), "{}")
-  // Its install script selects the program for this machine.
+  // The package's install script selects the program for this machine.
   execFileSync("npm", ["install", `node@${version}`], { cwd: folder, stdio: "pipe" })
   return join(folder, "node_modules/node/bin/node")
 }

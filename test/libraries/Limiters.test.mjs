@@ -17,7 +17,7 @@ const start = sharedCluster()
 
 const LIMIT = 10_000
 
-/** So long that no token returns during a test. */
+/** The window is long enough that no token returns during a test. */
 const WINDOW_SECONDS = 1_000 * LIMIT
 
 /** `consume` takes one token, and returns how many remain. */

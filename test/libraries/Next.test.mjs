@@ -77,7 +77,8 @@ afterAll(async () => {
   await cleanUp()
 })
 
-// These come first, because the eviction of marks ends the pages of all builds.
+// The tests of prerendered pages come first, because the eviction of marks ends the pages of all
+// builds.
 it.each([
   ["standalone", "1", "isr"],
   ["next start", "2", "shell"]

@@ -9,7 +9,7 @@ import { closing } from "./Failover.mjs"
 
 const CALLS = 60
 
-/** The returned function makes a link that takes so many milliseconds in each direction. */
+/** The returned function makes a link that takes `delayMillis` in each direction. */
 export const sharedNode = () => {
   const complete = Cluster.shared({ size: 1 })
   afterAll(cleanUp)

@@ -12,7 +12,7 @@ export interface Speed {
   readonly latency?: number
   /** Each sync also takes a random time up to this. */
   readonly jitter?: number
-  /** The disk first stands still for so long. */
+  /** Number of seconds for which the disk first stands still. */
   readonly stall?: number
 }
 

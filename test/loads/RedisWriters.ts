@@ -28,7 +28,7 @@ export const redisClient = (it: LoadCluster, nth: number, name?: string) => {
     answers.push(() => {})
     socket.write(encode("CLIENT", "SETNAME", name))
   }
-  /** Sends so many values without a break. */
+  /** Sends `count` values without a break. */
   const pipe = (count: number, bytes: number): void => {
     for (let left = count; left > 0; left--) calls.push(record(it, (each) => answers.push(each)))
     const text = encode("SET", "key", "v".repeat(bytes)).repeat(count)

@@ -80,7 +80,10 @@ export const paced = (it: LoadCluster, pace: Pace): Array<Call> => {
   return calls
 }
 
-/** So many writers at each node wait for each reply. If `to` is 0, each writes only once. */
+/**
+ * Starts `counts[n]` writers at node n, which wait for each reply. If `to` is 0, each writes only
+ * once.
+ */
 export const waiting = (it: LoadCluster, counts: Array<number>, to: number, sender?: Sender) => {
   const [calls, command] = [[] as Array<Call>, setOf(VALUE_BYTES)]
   const write = (nth: number): void => {

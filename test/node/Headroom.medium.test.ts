@@ -53,7 +53,7 @@ const start = (...limits: Array<(store: Store) => void>) =>
         const [outcome] = yield* send(id, [command])
         return { outcome, millis: (yield* Clock.currentTimeMillis) - began }
       })
-    /** Leaves so much to evict, so slowly, that it takes some seconds. */
+    /** Overfills the store and slows the network, so that eviction takes some seconds. */
     const overfill = Effect.suspend(() => {
       cluster.hub.setFaults({ delayMinMillis: 30, delayMaxMillis: 30 })
       return send(leader, [report("large", 0.8)])

@@ -134,7 +134,7 @@ export class SlowLinks {
     return this.#world.nowMicros / 1e6
   }
 
-  /** Runs the cluster for so long, or until `isOver`. Returns the time that has passed. */
+  /** Runs the cluster for `seconds`, or until `isOver`. Returns the time that has passed. */
   wait(seconds: number, isOver = () => false) {
     const from = this.now
     while (this.now < from + seconds && !isOver()) {
@@ -153,7 +153,7 @@ export class SlowLinks {
     this.act(() => host.crash(false, "is killed"))
   }
 
-  /** Starts clients that each write once, and then again and again for so many seconds. */
+  /** Starts clients that each write once, and then again and again until `seconds` have passed. */
   write(host: Host, clients: number, seconds: number, bytes = 100 * KB) {
     const [endAt, command] = [this.now + seconds, new Uint8Array(bytes).fill(118)]
     const once = () =>

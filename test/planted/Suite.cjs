@@ -8,7 +8,7 @@ const { promisify } = require("node:util")
 const { gzip } = require("node:zlib")
 const bugs = require("./Bugs.cjs")
 
-/** Within so many seeds, each bug must be found. */
+/** Number of seeds within which each bug must be found. */
 const SEEDS = 50
 
 /**

@@ -18,7 +18,7 @@ it.skipIf(process.platform === "win32").each([
   ["bulk", "redis-server"]
 ])("the benchmark %s names %s if that is missing", async (name, missing) => {
   const PATH = temporaryFolder()
-  // These do nothing, so a benchmark that begins to measure fails for another reason.
+  // The other programs do nothing, so a benchmark that begins to measure fails for another reason.
   for (const other of PROGRAMS.filter((each) => each !== missing)) {
     writeFileSync(join(PATH, other), "#!/bin/sh\n", { mode: 0o755 })
   }

@@ -163,7 +163,7 @@ export class Node {
     return this.#flags[this.#flags.indexOf("--listen") + 1]
   }
 
-  /** Its process. Undefined while it is down, and from when a test has begun to end it. */
+  /** The node's process. Undefined while it is down, and from when a test has begun to end it. */
   get running(): Program.Program | undefined {
     return this.#program
   }

@@ -18,7 +18,7 @@ const AT_ONCE = 250
 /** Generous, because the test only checks that the memory is limited. */
 const BYTES_PER_CONNECTION = 32 * 1024
 
-/** So long that a busy machine does not cause an election. */
+/** The election timeout is long enough that a busy machine does not cause an election. */
 const patient = { flags: ["--election-timeout", "1000"] }
 
 afterEach(cleanUp)

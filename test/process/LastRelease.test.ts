@@ -33,7 +33,7 @@ const held: Held = [
     [`XPENDING ${part}:stream workers`, [1, "2-1", "2-1", [["ann", "1"]]]],
     [`FCALL_RO ${part}_version 0`, 12]
   ]),
-  // These results were drawn, and a replay of the log must draw the same ones.
+  // The next results were drawn, and a replay of the log must draw the same ones.
   ["MGET s:drawn l:drawn", ["669417", "886384"]],
   ["SORT_RO s:set ALPHA", ["a", "b", "d"]],
   ["SORT_RO l:set ALPHA", ["b", "c", "d"]],

@@ -134,7 +134,7 @@ describe("a majority that lost its data folders", () => {
 
 describe("a node that lost its data folder", () => {
   it("is refused under its old id, and can join with the command that it prints", async () => {
-    // Its flags are those of a founding member, which the other tests may have replaced.
+    // The wiped node needs the flags of a founding member, which the other tests may have replaced.
     const cluster = await Cluster.start()
     const leader = await cluster.leader()
     const [stays, wiped] = cluster.others(leader)

@@ -54,7 +54,8 @@ const assertCached = async ({ redisPort }: Node): Promise<void> => {
       assert.deepStrictEqual(await find(`${part}coded:`, [7], { codec }), [[7, 200]])
       assert.deepStrictEqual(await find(`${part}json:`, [7], { schema: json() }), [{ id: 7 }])
     }
-    // These loads began before the snapshot, and only its table of tags refuses the first.
+    // The loads of these two ids began before the snapshot, and only its table of tags refuses the
+    // first.
     assert.deepStrictEqual(await find("slow:", ["invalidated", "untouched"]), [MISS, "untouched"])
     await cache.invalidateTags(["s:shop:1"])
     assert.deepStrictEqual(await find("s:row:", [1, 8]), [MISS, rowOf(8)])

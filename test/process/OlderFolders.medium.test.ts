@@ -18,7 +18,7 @@ const firstFormats: Held = [
   ["GET key:200", "value-200"],
   ["GET counter", "42"],
   ["GET price", "10.43"],
-  // Its last byte is 0xff, which is not valid UTF-8.
+  // The value's last byte is 0xff, which is not valid UTF-8.
   ["GET binary", "a\0b\ufffd"],
   ["BITCOUNT binary 3 3", 8],
   ["GET far", "later"],

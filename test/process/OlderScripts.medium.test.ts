@@ -18,7 +18,8 @@ const held: Held = [
     // Each of 22 scripts ran just below and just above the work from which it is long. `SCRIPT
     // KILL` undid the long runs, so the list shows if the work is counted differently.
     [`LLEN ${part}:around`, 22],
-    // These strings had 17 KiB, and were edited after they had expired, but before their removal.
+    // The three strings had 17 KiB, and were edited after they had expired, but before their
+    // removal.
     [`MGET ${part}:setbit ${part}:setrange ${part}:bitfield`, ["\x10", "\0\0new", "\x01"]],
     [`LINDEX ${part}:admitted -1`, "after"]
   ]),

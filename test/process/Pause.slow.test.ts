@@ -12,7 +12,7 @@ import { Refusal } from "./RespClient.js"
 /** Duration of a pause, much longer than all timeouts of the nodes. */
 const PAUSE_MILLIS = 5_000
 
-/** So long that a busy machine does not cause an election. */
+/** The election timeout is long enough that a busy machine does not cause an election. */
 const patient = { flags: ["--election-timeout", "1000"] }
 
 const A_WHILE = 50
@@ -66,7 +66,7 @@ const pauseFollower = async () => {
   follower.program.pause()
   await setTimeout(PAUSE_MILLIS)
   follower.program.resume()
-  // Its clients have waited, and are served again.
+  // The follower's clients have waited, and are served again.
   await load.more(A_WHILE)
   await load.stop()
   await load.verify()

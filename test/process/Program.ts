@@ -106,7 +106,7 @@ export class Program {
     return this.#hasEnded
   }
 
-  /** Its output so far, from both streams. */
+  /** The program's output so far, from both streams. */
   get output(): string {
     return this.#output
   }

@@ -77,7 +77,7 @@ const upgrade = async (context: TestContext): Promise<void> => {
   for (const node of [first, second, third]) await restart(node, undefined)
 
   await load.more(A_WHILE)
-  // Its clients repeat a write whose reply is lost, so they would count twice after a kill.
+  // The load's clients repeat a write whose reply is lost, so they would count twice after a kill.
   await load.stop()
   const leader = await cluster.agreed()
   await leader.end("SIGKILL")

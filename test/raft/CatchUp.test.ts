@@ -245,7 +245,7 @@ describe("a newer snapshot", () => {
 })
 
 describe("rounds of reads", () => {
-  /** A leader whose first round has taken so many ticks. */
+  /** A leader whose first round has taken `ticks`. */
   const measured = (ticks: number) =>
     answers(after(leading({ roundsPerTick: 2 }), read(1), tick(ticks)), "n2")
 

@@ -17,7 +17,10 @@ export const drawMembers = (dice: Dice): ReadonlyArray<string> => {
 export const drawSpares = (dice: Dice): ReadonlyArray<string> =>
   ["m1", "m2", "m3"].slice(0, dice.chance(0.4) ? 0 : dice.between(1, 3))
 
-/** Often so small that every limit is reached. An entry in these tests has 32 to 92 bytes. */
+/**
+ * Draws limits that are often small enough for all to be reached. An entry in these tests has 32 to
+ * 92 bytes.
+ */
 const drawOtherLimits = (dice: Dice): Limits =>
   dice.chance(0.3) ? States.defaultLimits : {
     ...States.defaultLimits,

@@ -48,7 +48,7 @@ export class FakeClient {
     return this.#read()
   }
 
-  /** Its connection closes. */
+  /** Closes the client's connection. */
   go(): void {
     this.#socket.destroy()
   }

@@ -105,7 +105,9 @@ const targetOf = (reflection) => {
   return targetOf(type.reflection)
 }
 
-/** Its `Omit` and `Pick` of other options say less than its comment. */
+/**
+ * Whether a type is made of other options by `Omit` and `Pick`, which say less than its comment.
+ */
 export const isDerived = (reflection) =>
   reflection.name === "Options" && reflection.type?.type === "intersection" &&
   fileOf(reflection).includes("/src/effect/")

@@ -16,7 +16,7 @@ const make = () => {
   }
 }
 
-// These fail if a release of Effect counts the operations of a fiber in another way.
+// The tests below fail if a release of Effect counts the operations of a fiber in another way.
 describe("a fiber on a scheduler of tasks", () => {
   it("starts at once, and continues in one task when it is woken", () => {
     const { fork, log, queue, say, step } = make()

@@ -42,7 +42,7 @@ const executedLines = (paths, bundle, coverage) => {
   return new Set([...executed].filter((place) => !missed.has(place)))
 }
 
-/** Those of the `changed` lines of a tree that no run has executed, as `file:first-last`. */
+/** The `changed` lines of a tree that no run has executed, as `file:first-last`. */
 export const unexecutedOf = (changed, tree, bundle, coverage) => {
   const paths = new Set([...changed.keys()].map((file) => join(tree, file)))
   const executed = executedLines(paths, bundle, coverage)

@@ -6,7 +6,7 @@ import type { Key } from "../../../src/contract/Key.js"
 
 const PREFIX = "p:" as Key
 
-/** Its sends end when the test says so. */
+/** Makes an `Unsent` whose sends end when the test says so. */
 const make = () => {
   const sends: Array<{ invalidation: Invalidation; end: (tag?: string) => void }> = []
   const reports: Array<string> = []

@@ -50,7 +50,7 @@ const blocked = (program: Program): Promise<void> => {
   return outage()
 }
 
-/** Those of Faults.ts that need no flags of the command, and those that outlast a lease. */
+/** The faults of Faults.ts that need no flags of the command, and faults that outlast a lease. */
 const ofNodes: Readonly<Record<string, Fault>> = {
   ...Object.fromEntries(Object.entries(faults).filter(([name]) => name.startsWith("kill"))),
   "long SIGSTOP": async (cluster, draw) => paused(await victim(cluster, draw), OUTAGE_MILLIS),

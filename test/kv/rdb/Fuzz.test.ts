@@ -75,7 +75,7 @@ const USES: Readonly<Record<string, ReadonlyArray<string>>> = {
   stream: ["xinfo stream k full", "xinfo groups k", "xtrim k maxlen 1"]
 }
 
-/** These fail if the damage has renamed the group. */
+/** Commands that fail if the damage has renamed the group. */
 const GROUP_USES = [
   "xreadgroup group readers bob streams k 0",
   "xreadgroup group readers eve streams k >",

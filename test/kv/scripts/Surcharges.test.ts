@@ -22,7 +22,7 @@ beforeAll(() => {
 
 const job = (number: number) => `${number}${"-".repeat(60)}`
 
-/** Runs the requests in one script, so many times. */
+/** Runs the requests in one script, in a loop of `times` rounds. */
 const isLong = (featureLevel: number, times: number, requests: string) => {
   let wasTried = false
   replica.featureLevel = featureLevel

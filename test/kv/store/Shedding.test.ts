@@ -39,7 +39,7 @@ class Leader extends ScriptReplica {
     return { _tag: "Fill", key, token, ttlMillis: 1_000, tags, value } as unknown as Fill
   }
 
-  /** What it logs in place of the command, so many entries from now. */
+  /** What the leader logs in place of the command, `distance` entries from now. */
   logged(command: Command.Command, distance = 1): Command.Command {
     if (!this.shedding.isNeeded()) return command
     const index = this.store.index + distance

@@ -11,7 +11,10 @@ import { TICK_MILLIS } from "../../../src/node/Ticker.js"
 const HOUR = 3_600_000
 const START = EARLIEST_MILLIS + 1_000 * HOUR
 
-/** n1 leads so many voters, and the log has the true time of the start plus `aheadMillis`. */
+/**
+ * Makes n1 the leader of a number of `voters`. The log has the true time of the start plus
+ * `aheadMillis`.
+ */
 const leader = (voters: number, aheadMillis: number) => {
   const world = { elapsed: 0, errors: Array(voters).fill(aheadMillis), term: 1 }
   const timeOf = (node: number) => START + world.elapsed + world.errors[node]

@@ -12,7 +12,7 @@ import type { Request } from "./Requests.js"
 import { scriptOf } from "./Requests.js"
 import { Twin } from "./Twin.js"
 
-/** The data are compared only after so many entries, because a digest visits all of them. */
+/** Number of entries between two comparisons of the data, because a digest visits all data. */
 const ENTRIES_PER_DIGEST = 20
 
 const SHOWN_CHARACTERS = 60

@@ -3,7 +3,10 @@ import { Clock, Duration, Effect } from "effect"
 import * as Digester from "../../../src/node/checks/Digester.js"
 import { realClock } from "../../Clocks.js"
 
-/** What happens during a digest whose steps take so many milliseconds. It replaces another one. */
+/**
+ * What happens during a digest whose steps have the durations `stepMillis`. The digest replaces
+ * another one.
+ */
 const eventsOf = (stepMillis: Array<number>, isBehind: boolean) => {
   const events: Array<string> = []
   let nanos = 0

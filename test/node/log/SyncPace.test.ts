@@ -16,7 +16,7 @@ const after = (syncs: Syncs) => {
   return { clock, pace }
 }
 
-/** Whether so much may be written in the first second of the next sync. */
+/** Whether `megabytes` may be written in the first second of the next sync. */
 const takes = ({ clock, pace }: ReturnType<typeof after>, megabytes: number) => {
   pace.planSync()
   pace.began(0)

@@ -55,7 +55,7 @@ describe("the image", () => {
 describe("the systemd unit", () => {
   const unit = readDeployFile("raftcache.service")
 
-  // Its exit code is 0 even for a misspelt key.
+  // The exit code of systemd-analyze is 0 even for a misspelt key.
   it("gets no remark from systemd-analyze", async (context) => {
     Tool.need(context, "systemd-analyze")
     const file = Path.join(temporaryFolder(), "raftcache.service")

@@ -6,7 +6,7 @@ import { connect, json } from "raftcache/promise"
 
 const [at, name, ...words] = process.argv.slice(2)
 
-/** So long that only a message of the node can make a cached value go. */
+/** A duration long enough that only a message of the node can remove a cached value. */
 const LONG = "10 minutes"
 
 const other = await connect({ at })
@@ -29,7 +29,7 @@ const missThenHit = async (...given) => {
   await hit(...given)
 }
 
-/** Its reply follows the invalidations of all writes that were acknowledged. */
+/** The reply to this read follows the invalidations of all writes that were acknowledged. */
 const catchUp = (cache) => cache.get("any", { reads: "linearizable" })
 
 const checks = {

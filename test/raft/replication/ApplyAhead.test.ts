@@ -66,7 +66,7 @@ const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1)
 const receipt = (verifiedTo: number) => heartbeatResponse(1, 0, verifiedTo)
 
 describe("a follower whose disk hangs", () => {
-  /** It has received so many entries, and the first has waited for two ticks. */
+  /** A follower that has received `count` entries, of which the first has waited for two ticks. */
   const hung = (count: number, given: Limits = limits) =>
     run(
       follower({ limits: given }),

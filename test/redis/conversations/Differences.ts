@@ -97,7 +97,7 @@ const sameCommands = (ours: Reply.Reply, theirs: Reply.Reply): boolean => {
   const known = new Map(theirs.items.map((command) => [nameIn(command), command]))
   return ours.items.every((command) => {
     const other = known.get(nameIn(command))
-    // These have the arity of Redis 7.2 (RedisRegistry.test.ts).
+    // ZRANK and ZREVRANK have the arity of Redis 7.2 (RedisRegistry.test.ts).
     if (/^z(rev)?rank$/.test(nameIn(command))) return true
     return other === undefined || isSameCommand(command, other)
   })
@@ -131,7 +131,10 @@ const manyEntries = Array.from({ length: 102 }, () => ["XADD", "x", "1-*", "f", 
 /** The encodings of a string, and those of a set. */
 const ENCODINGS = [["int", "embstr", "raw"], ["intset", "hashtable"]]
 
-/** So many that the two servers practically never return them in the same order. */
+/**
+ * Enough keys, members and fields that the two servers practically never return them in the same
+ * order.
+ */
 const manyKeys = ["MSET", ...Array.from({ length: 40 }, (_, index) => `k${index >> 1}`)]
 const manyMembers = ["SADD", "s", ...manyKeys.slice(1)]
 const manyFields = ["HSET", "h", ...Array.from({ length: 1200 }, (_, index) => `f${index >> 1}`)]

@@ -9,7 +9,10 @@ const mostly = (usual: Text, rare: Text): Text => fc.oneof({ arbitrary: usual, w
 
 const key = mostly(texts("g", "g", "store"), anyKey)
 
-/** Fewer than seven: with COUNT, Redis keeps the order of equally distant ones only among so few. */
+/**
+ * There are fewer than seven members, because with COUNT, Redis keeps the order of equally distant
+ * members only below that number.
+ */
 const member = texts("f", "g", "n", "1", "", "\u00ff\n")
 
 /** Near each other, and at the edges of the map. */

@@ -25,7 +25,7 @@ const forged = fc.boolean().chain((isStale) =>
   )
 )
 
-/** Up to so many that a string becomes dense. */
+/** Lists of elements. The longer list makes a string dense. */
 const many = fc.constantFrom(30, 1_700).map((length) => Array.from({ length }, (_, at) => `e${at}`))
 
 export const vocabulary: Vocabulary = {

@@ -39,7 +39,7 @@ const SETTINGS = [
   ["--port", "0"],
   ["--save", ""],
   ["--appendonly", "no"],
-  // Redis notices the timeout of a blocking command only so many times a second.
+  // `hz` is the number of times a second that Redis checks the timeouts of blocking commands.
   ["--hz", "500"],
   ["--proto-max-bulk-len", String(Command.VALUE_LIMIT_BYTES)]
 ].flat()

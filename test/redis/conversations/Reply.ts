@@ -4,7 +4,7 @@
  */
 
 export interface Reply {
-  /** Its bytes, including those of its items. */
+  /** The reply's bytes, including the bytes of its items. */
   readonly raw: string
   /** The first byte, which is its type. */
   readonly mark: string

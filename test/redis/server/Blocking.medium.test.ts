@@ -176,7 +176,7 @@ describe("XREAD BLOCK", () => {
     Effect.gen(function*() {
       const { ask, block, writes } = yield* setUp
       yield* ask("XADD s 1-1 f v")
-      // Each has so many keys that a step ends after it.
+      // Each reader has enough keys that a step ends after it.
       const others = Array.from({ length: Waiters.STEP_KEYS }, (_, at) => `other${at}`)
       const line = `XREAD BLOCK 0 STREAMS s ${others.join(" ")}${" $".repeat(others.length + 1)}`
       const readers = yield* Effect.replicateEffect(block(line), 3)

@@ -244,7 +244,7 @@ const hold = async (where: Net.NetConnectOpts, turns: ReadonlyArray<Turn>) => {
   )
   for (const client of clients) {
     client.send(request("HELLO", "3"))
-    // Its reply must not be counted as one to the first requests.
+    // The reply to HELLO must not be counted as a reply to the first requests.
     await settle(client)
   }
   for (const [at, ...requests] of turns) {

@@ -15,7 +15,7 @@ const folder = temporaryFolder()
 const [file, content] = [join(folder, "page"), "line\n".repeat(200_000)]
 fs.writeFileSync(file, content)
 
-// These are taken before the run, as the modules of a test take them.
+// The functions are taken before the run, as the modules of a test take them.
 const { appendFile, cp, mkdir, open, opendir, readdir, readFile, rename, rm, writeFile } =
   fs.promises
 const [stat, readWithCallback] = [promisify(fs.stat), promisify(fs.readFile)]

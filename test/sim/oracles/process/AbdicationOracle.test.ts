@@ -22,7 +22,7 @@ const forgetful: typeof Raft.step = (state, event) =>
 
 const data = dataArrived("n2")
 
-/** For so many election timeouts, n2 answers that it has received entry 2. */
+/** n2 answers that it has received entry 2, once in each of `timeouts` election timeouts. */
 const answers = (timeouts: number) =>
   Array.from(
     { length: timeouts },
