@@ -50,7 +50,7 @@ const restoredStorage = {
   name: "restored",
   enforce: "pre" as const,
   resolveId: (id: string, importer = "") =>
-    id.endsWith("/EphemeralStorage.js") && importer.endsWith("/MemoryNode.ts")
+    id.endsWith("/EphemeralStorage.ts") && importer.endsWith("/MemoryNode.ts")
       ? fileURLToPath(new URL("test/entrances/RestoredStorage.ts", import.meta.url))
       : undefined
 }

@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import type { Readable, Writable } from "node:stream"
-import * as Installed from "./Installed.js"
+import * as Installed from "./Installed.ts"
 
 export const isInstalled = Installed.isInstalled("chromium")
 

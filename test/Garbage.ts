@@ -1,7 +1,7 @@
 /** Garbage collection on request, for tests of what is kept in memory. */
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import { turn } from "./Turn.js"
+import { turn } from "./Turn.ts"
 
 setFlagsFromString("--expose-gc")
 

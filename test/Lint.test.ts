@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
-import { runScript } from "./Script.js"
+import { runScript } from "./Script.ts"
 
 const root = join(import.meta.dirname, "..")
 

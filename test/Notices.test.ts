@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { noticesOf } from "../scripts/notices.mjs"
-import { temporaryFolder } from "./live/TemporaryFolder.js"
+import { temporaryFolder } from "./live/TemporaryFolder.ts"
 
 const PACKAGE = "node_modules/outer/node_modules/@scope/inner"
 

@@ -4,8 +4,8 @@
  */
 import * as fc from "fast-check"
 import { afterEach } from "vitest"
-import { IS_LONG } from "./Long.js"
-import { turn } from "./Turn.js"
+import { IS_LONG } from "./Long.ts"
+import { turn } from "./Turn.ts"
 
 // `npm test` tries the same cases in every run. `npm run test:long` draws new ones.
 if (!IS_LONG) fc.configureGlobal({ seed: 1 })

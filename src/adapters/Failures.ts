@@ -1,5 +1,5 @@
 /** Tells the errors of a cache apart. They are made in another bundle, so no class does. */
-import type { RaftCacheError } from "../promise/RaftCacheError.js"
+import type { RaftCacheError } from "../promise/RaftCacheError.ts"
 
 const detailsOf = (error: unknown): Partial<RaftCacheError> => Object(error)
 

@@ -2,7 +2,7 @@
  * Refuses the names that a function does not know, because such an option may have been meant to
  * protect or separate data. It needs no Effect, so the adapters can use it, too.
  */
-import * as Spelling from "./Spelling.js"
+import * as Spelling from "./Spelling.ts"
 
 /** The error for the option `name` of `owner`. `prefix` names its group, as in "redis.". */
 export const unknown = (

@@ -2,7 +2,7 @@
  * The options of requests. `D` is what an entrance takes as a duration. Each entrance extends these
  * interfaces under names of its own, by which the declarations of an application can refer to them.
  */
-import type { Grant, Position, ReadMode, Shape } from "./Data.js"
+import type { Grant, Position, ReadMode, Shape } from "./Data.ts"
 
 /** A duration such as `"500ms"`, `"30s"`, `"5m"`, `"1h"` or `"7d"`. */
 export type ShortDuration = `${number}${"ms" | "s" | "m" | "h" | "d" | "w"}`

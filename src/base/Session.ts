@@ -7,8 +7,8 @@
  * The session table is part of the replicated state. It accepts each number once and in sequence.
  * It is modified in place, as the store is, because no code reads an earlier version of it.
  */
-import * as FixedIntegers from "./bytes/FixedIntegers.js"
-import * as Latin1 from "./bytes/Latin1.js"
+import * as FixedIntegers from "./bytes/FixedIntegers.ts"
+import * as Latin1 from "./bytes/Latin1.ts"
 
 /**
  * Identifies a command by its client, the client's epoch, and the command's sequence number in that

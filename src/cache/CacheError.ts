@@ -1,9 +1,9 @@
 /** The errors with which requests to the embedded cache fail (RaftCache.ts). */
 import { Data } from "effect"
-import type { Failure, Unserved } from "../access/Access.js"
-import * as ErrorTexts from "../contract/replies/ErrorTexts.js"
-import type { Refused } from "../node/Node.js"
-import { explain } from "../service/RequestRules.js"
+import type { Failure, Unserved } from "../access/Access.ts"
+import * as ErrorTexts from "../contract/replies/ErrorTexts.ts"
+import type { Refused } from "../node/Node.ts"
+import { explain } from "../service/RequestRules.ts"
 
 /**
  * The request was not carried out: there is no leader, too many requests are waiting, the node is

@@ -4,12 +4,12 @@
  */
 import type { Duration, Effect, Option } from "effect"
 import { Context } from "effect"
-import type { CompareAndSet, Entry, ReadMode, Revision, Value } from "../api/Data.js"
-import type * as Options from "../api/Options.js"
-import type { Membership, Removed, Status } from "../node/Node.js"
-import type * as Members from "../service/Members.js"
-import type { StorageError } from "../service/Storage.js"
-import type * as Errors from "./CacheError.js"
+import type { CompareAndSet, Entry, ReadMode, Revision, Value } from "../api/Data.ts"
+import type * as Options from "../api/Options.ts"
+import type { Membership, Removed, Status } from "../node/Node.ts"
+import type * as Members from "../service/Members.ts"
+import type { StorageError } from "../service/Storage.ts"
+import type * as Errors from "./CacheError.ts"
 
 export type { CompareAndSet, Entry, Revision, Value }
 

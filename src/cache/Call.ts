@@ -3,17 +3,17 @@
  * such calls out with one function: `run` for effects, and promise/FastPaths.ts without a fiber.
  */
 import { Effect, Result } from "effect"
-import type { Fetch, Fetched } from "../access/Access.js"
-import type { Key } from "../contract/Key.js"
-import type { ReadMode } from "../node/Node.js"
-import * as Arguments from "./Arguments.js"
-import type { Invalid } from "./CacheError.js"
-import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
-import type { Applied } from "./Replication.js"
-import type { Kind, Pending } from "./RequestOptions.js"
-import * as RequestOptions from "./RequestOptions.js"
-import * as Requests from "./Requests.js"
-import * as Traces from "./Traces.js"
+import type { Fetch, Fetched } from "../access/Access.ts"
+import type { Key } from "../contract/Key.ts"
+import type { ReadMode } from "../node/Node.ts"
+import * as Arguments from "./Arguments.ts"
+import type { Invalid } from "./CacheError.ts"
+import type { RaftCache, ReadError, WriteError } from "./CacheService.ts"
+import type { Applied } from "./Replication.ts"
+import type { Kind, Pending } from "./RequestOptions.ts"
+import * as RequestOptions from "./RequestOptions.ts"
+import * as Requests from "./Requests.ts"
+import * as Traces from "./Traces.ts"
 
 /** What a call sends. `reads` is the mode that the caller has named, if it has. */
 export interface Request<R, E> {

@@ -1,7 +1,7 @@
 /** What a layer lets finish before it closes: work under leases, and a client's refreshes. */
 import { Effect, Exit } from "effect"
-import * as Wakeups from "../access/Wakeups.js"
-import type { Requests } from "./Requests.js"
+import * as Wakeups from "../access/Wakeups.ts"
+import type { Requests } from "./Requests.ts"
 
 /** Lets a call fail by its own timeout, which also cancels its request. */
 export const MARGIN_MILLIS = 200

@@ -4,12 +4,12 @@
  * value without such a prefix has version 1.
  */
 import { Result } from "effect"
-import type * as Shared from "../api/Options.js"
-import * as Arguments from "./Arguments.js"
-import type { Invalid } from "./CacheError.js"
-import { Undecodable } from "./CacheError.js"
-import type { DurationInput } from "./CacheService.js"
-import * as StoredJson from "./StoredJson.js"
+import type * as Shared from "../api/Options.ts"
+import * as Arguments from "./Arguments.ts"
+import type { Invalid } from "./CacheError.ts"
+import { Undecodable } from "./CacheError.ts"
+import type { DurationInput } from "./CacheService.ts"
+import * as StoredJson from "./StoredJson.ts"
 
 export interface Options<A> extends Shared.Collection<DurationInput, StoredJson.Schema<A>> {
   /** Replaces the encoder of the schema in which values are written. */

@@ -3,8 +3,8 @@
  * retry waits for the earlier ones that write a key which it reads, or read a key which it writes.
  * It joins the queues of all its keys at one moment, so no two retries can wait for each other.
  */
-import type { Cancel } from "../access/Access.js"
-import type { Key } from "../contract/Key.js"
+import type { Cancel } from "../access/Access.ts"
+import type { Key } from "../contract/Key.ts"
 
 /** Two that only read a key do not conflict, and neither do two that write it without reading. */
 export type Use = "Read" | "Write" | "Both"

@@ -4,18 +4,18 @@
  * application.
  */
 import { Effect, Latch, Option, Stream } from "effect"
-import type { Scanned } from "../access/Access.js"
-import type { Deletion } from "../access/OwnWrites.js"
-import * as PrefixKeys from "../access/PrefixKeys.js"
-import * as Key from "../contract/Key.js"
-import * as Arguments from "./Arguments.js"
-import { Invalid } from "./CacheError.js"
-import type { RaftCache, ReadError, WriteError } from "./CacheService.js"
-import * as KeyRequests from "./KeyRequests.js"
-import * as Requests from "./Requests.js"
+import type { Scanned } from "../access/Access.ts"
+import type { Deletion } from "../access/OwnWrites.ts"
+import * as PrefixKeys from "../access/PrefixKeys.ts"
+import * as Key from "../contract/Key.ts"
+import * as Arguments from "./Arguments.ts"
+import { Invalid } from "./CacheError.ts"
+import type { RaftCache, ReadError, WriteError } from "./CacheService.ts"
+import * as KeyRequests from "./KeyRequests.ts"
+import * as Requests from "./Requests.ts"
 
-export { changes } from "./Changes.js"
-export type { Change, ChangesOptions, Position } from "./Changes.js"
+export { changes } from "./Changes.ts"
+export type { Change, ChangesOptions, Position } from "./Changes.ts"
 
 const STAR = `deletePrefix has deleted nothing, and its prefix ends in "*". A prefix is not a ` +
   `pattern: leave out the star, as in deletePrefix("user:")`

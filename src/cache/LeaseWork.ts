@@ -3,9 +3,9 @@
  * never releases its leases, because the next holder would then work at the same time.
  */
 import { Effect, Exit } from "effect"
-import type { Cancel } from "../access/Access.js"
-import type { Grant } from "../api/Data.js"
-import { Lifetime } from "./Lifetime.js"
+import type { Cancel } from "../access/Access.ts"
+import type { Grant } from "../api/Data.ts"
+import { Lifetime } from "./Lifetime.ts"
 
 export class LeaseWork {
   /** Ends when a closing cache waits for the work no longer. */

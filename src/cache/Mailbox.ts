@@ -3,7 +3,7 @@
  * by a `setImmediate` of the node's turn, which belongs to no simulated process.
  */
 import { Array, type Cause, Effect } from "effect"
-import * as Wakeups from "../access/Wakeups.js"
+import * as Wakeups from "../access/Wakeups.ts"
 
 export class Mailbox<A, E> {
   #items: Array<A> = []

@@ -4,10 +4,10 @@
  * order. A subscriber receives each message at most once.
  */
 import type { Effect, Schema, Scope, Stream } from "effect"
-import type { MessagesLost, Unavailable } from "./CacheError.js"
-import type { RaftCache, WriteError } from "./CacheService.js"
-import * as Channels from "./Channels.js"
-import * as Schemas from "./Schemas.js"
+import type { MessagesLost, Unavailable } from "./CacheError.ts"
+import type { RaftCache, WriteError } from "./CacheService.ts"
+import * as Channels from "./Channels.ts"
+import * as Schemas from "./Schemas.ts"
 
 /** A named channel, for values of type `A`. */
 export interface Channel<A, R = never> {

@@ -4,16 +4,16 @@
  * With a transaction each, all but one would conflict, and would then be repeated one at a time.
  */
 import { Result } from "effect"
-import type { Cancel, Fetched, Found } from "../access/Access.js"
-import * as Command from "../contract/Command.js"
-import type { Key } from "../contract/Key.js"
-import * as AsyncContext from "../live/AsyncContext.js"
-import type { ReadMode } from "../node/Node.js"
-import * as CacheError from "./CacheError.js"
-import type { WriteError } from "./CacheService.js"
-import * as Call from "./Call.js"
-import type { Pending } from "./RequestOptions.js"
-import * as Requests from "./Requests.js"
+import type { Cancel, Fetched, Found } from "../access/Access.ts"
+import * as Command from "../contract/Command.ts"
+import type { Key } from "../contract/Key.ts"
+import * as AsyncContext from "../live/AsyncContext.ts"
+import type { ReadMode } from "../node/Node.ts"
+import * as CacheError from "./CacheError.ts"
+import type { WriteError } from "./CacheService.ts"
+import * as Call from "./Call.ts"
+import type { Pending } from "./RequestOptions.ts"
+import * as Requests from "./Requests.ts"
 
 type Stored = Pick<Found, "revision" | "value"> | undefined
 

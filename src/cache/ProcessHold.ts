@@ -2,8 +2,8 @@
  * Keeps the process of a client alive, which its timers and sockets do not. It does so until the
  * client is closed, or after `unref` only while the client has work.
  */
-import type { Cancel } from "../access/Access.js"
-import type { Requests } from "./Requests.js"
+import type { Cancel } from "../access/Access.ts"
+import type { Requests } from "./Requests.ts"
 
 /** How often a client that may let its process end looks whether it still has work. */
 const CHECK_MILLIS = 50

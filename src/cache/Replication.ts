@@ -1,15 +1,15 @@
 /** Sends a write, and converts its outcome to a result or to an error of CacheError.ts. */
 import { Effect, Result } from "effect"
-import type { Unserved, Withdraw, WriteOutcome, Written } from "../access/Access.js"
-import * as Command from "../contract/Command.js"
-import * as EncodedReply from "../contract/replies/EncodedReply.js"
-import * as Arguments from "./Arguments.js"
-import type { Invalid } from "./CacheError.js"
-import * as CacheError from "./CacheError.js"
-import { UnknownOutcome } from "./CacheError.js"
-import type { WriteError } from "./CacheService.js"
-import type { Pending } from "./RequestOptions.js"
-import * as RequestOptions from "./RequestOptions.js"
+import type { Unserved, Withdraw, WriteOutcome, Written } from "../access/Access.ts"
+import * as Command from "../contract/Command.ts"
+import * as EncodedReply from "../contract/replies/EncodedReply.ts"
+import * as Arguments from "./Arguments.ts"
+import type { Invalid } from "./CacheError.ts"
+import * as CacheError from "./CacheError.ts"
+import { UnknownOutcome } from "./CacheError.ts"
+import type { WriteError } from "./CacheService.ts"
+import type { Pending } from "./RequestOptions.ts"
+import * as RequestOptions from "./RequestOptions.ts"
 
 /** A command that the cluster has applied. */
 export interface Applied extends Pick<Written, "index" | "revision"> {

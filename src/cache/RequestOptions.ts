@@ -1,12 +1,12 @@
 /** The options that an effect has for all of its requests, and the wait that they limit. */
 import type { Fiber } from "effect"
 import { Context, Effect, Result } from "effect"
-import type { Cancel } from "../access/Access.js"
-import * as Wakeups from "../access/Wakeups.js"
-import type * as Options from "../api/Options.js"
-import * as CallTimer from "../live/CallTimer.js"
-import * as Arguments from "./Arguments.js"
-import type { DurationInput } from "./CacheService.js"
+import type { Cancel } from "../access/Access.ts"
+import * as Wakeups from "../access/Wakeups.ts"
+import type * as Options from "../api/Options.ts"
+import * as CallTimer from "../live/CallTimer.ts"
+import * as Arguments from "./Arguments.ts"
+import type { DurationInput } from "./CacheService.ts"
 
 /** Options for all requests of an effect. */
 export interface RequestOptions extends Options.Request<DurationInput> {}

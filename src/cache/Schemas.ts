@@ -3,7 +3,7 @@
  * this module, or its bundle would contain `Schema`.
  */
 import { Effect, Result, Schema, SchemaIssue } from "effect"
-import * as StoredJson from "./StoredJson.js"
+import * as StoredJson from "./StoredJson.ts"
 
 /** A schema that decodes values to `A` and needs no services. */
 export type SchemaOf<A> = Schema.ConstraintCodec<A, unknown>

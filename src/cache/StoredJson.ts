@@ -8,10 +8,10 @@
  */
 import { Effect, Equal, Predicate, Result } from "effect"
 import { isDeepStrictEqual } from "node:util"
-import * as OlderEffect from "../api/OlderEffect.js"
-import * as Arguments from "./Arguments.js"
-import { Invalid } from "./CacheError.js"
-import { typeOf } from "./CallOptions.js"
+import * as OlderEffect from "../api/OlderEffect.ts"
+import * as Arguments from "./Arguments.ts"
+import { Invalid } from "./CacheError.ts"
+import { typeOf } from "./CallOptions.ts"
 
 /**
  * The two directions of a schema of any library: between values and the data that become JSON. A

@@ -1,9 +1,9 @@
 /** The calls (Call.ts) behind the functions of Values.ts, and behind `publish`. */
 import { Duration, Effect, Option, Result } from "effect"
-import type { Fetched } from "../access/Access.js"
-import * as Command from "../contract/Command.js"
-import * as Key from "../contract/Key.js"
-import * as Arguments from "./Arguments.js"
+import type { Fetched } from "../access/Access.ts"
+import * as Command from "../contract/Command.ts"
+import * as Key from "../contract/Key.ts"
+import * as Arguments from "./Arguments.ts"
 import type {
   DurationInput,
   ReadError,
@@ -12,12 +12,12 @@ import type {
   Value,
   WriteError,
   WriteOptions
-} from "./CacheService.js"
-import * as Call from "./Call.js"
-import * as CallOptions from "./CallOptions.js"
-import * as KeyRequests from "./KeyRequests.js"
-import * as Requests from "./Requests.js"
-import * as Traces from "./Traces.js"
+} from "./CacheService.ts"
+import * as Call from "./Call.ts"
+import * as CallOptions from "./CallOptions.ts"
+import * as KeyRequests from "./KeyRequests.ts"
+import * as Requests from "./Requests.ts"
+import * as Traces from "./Traces.ts"
 
 /** Like `setMany`, for values of any type. The second argument makes the request for one entry. */
 export const setManyWith = <V>(

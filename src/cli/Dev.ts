@@ -3,15 +3,15 @@
  * kill, restart and disconnect nodes by pressing keys (DevKeys.ts).
  */
 import { Duration, Effect, Option, Schedule } from "effect"
-import * as Version from "../live/Version.js"
-import * as Members from "../service/Members.js"
-import { monotonicNow } from "../service/MonotonicTime.js"
-import * as CommandFlags from "./CommandFlags.js"
-import * as DevCluster from "./DevCluster.js"
-import * as DevKeys from "./DevKeys.js"
-import * as Flags from "./Flags.js"
-import * as Logs from "./Logs.js"
-import * as NodeFolder from "./NodeFolder.js"
+import * as Version from "../live/Version.ts"
+import * as Members from "../service/Members.ts"
+import { monotonicNow } from "../service/MonotonicTime.ts"
+import * as CommandFlags from "./CommandFlags.ts"
+import * as DevCluster from "./DevCluster.ts"
+import * as DevKeys from "./DevKeys.ts"
+import * as Flags from "./Flags.ts"
+import * as Logs from "./Logs.ts"
+import * as NodeFolder from "./NodeFolder.ts"
 
 const print = (line: string) => Effect.sync(() => void process.stdout.write(`${line}\n`))
 

@@ -4,18 +4,18 @@
  * restarted and disconnected from its peers.
  */
 import { Context, Effect, Exit, Layer, Scope } from "effect"
-import type { World } from "../cache/node/NodePorts.js"
-import * as RaftCache from "../cache/RaftCache.js"
-import * as Transport from "../live/Transport.js"
-import * as WriteAheadLog from "../node/log/WriteAheadLog.js"
-import type { Status } from "../node/Node.js"
-import * as RedisServer from "../redis/server/Server.js"
-import type { Endpoint } from "../service/Endpoints.js"
-import * as Members from "../service/Members.js"
-import { Storage } from "../service/Storage.js"
-import * as MemoryDisk from "../sim/disk/MemoryDisk.js"
-import type { HttpPortError } from "./http/HttpPort.js"
-import * as Logs from "./Logs.js"
+import type { World } from "../cache/node/NodePorts.ts"
+import * as RaftCache from "../cache/RaftCache.ts"
+import * as Transport from "../live/Transport.ts"
+import * as WriteAheadLog from "../node/log/WriteAheadLog.ts"
+import type { Status } from "../node/Node.ts"
+import * as RedisServer from "../redis/server/Server.ts"
+import type { Endpoint } from "../service/Endpoints.ts"
+import * as Members from "../service/Members.ts"
+import { Storage } from "../service/Storage.ts"
+import * as MemoryDisk from "../sim/disk/MemoryDisk.ts"
+import type { HttpPortError } from "./http/HttpPort.ts"
+import * as Logs from "./Logs.ts"
 
 const HOST = "127.0.0.1"
 const FIRST_PEER_PORT = 7101
@@ -168,7 +168,7 @@ export const make = (options: Options): Effect.Effect<DevCluster, never, Scope.S
 const httpOf = (member: Member) =>
   Layer.effectDiscard(Effect.gen(function*() {
     if (member.http === undefined) return
-    const { open } = yield* Effect.promise(() => import("./http/HttpPort.js"))
+    const { open } = yield* Effect.promise(() => import("./http/HttpPort.ts"))
     const { address, attach } = yield* open(member.http)
     member.http = address
     yield* attach

@@ -6,7 +6,7 @@
  */
 import { Effect, Queue } from "effect"
 import * as ReadLine from "node:readline"
-import type { DevCluster } from "./DevCluster.js"
+import type { DevCluster } from "./DevCluster.ts"
 
 export const help = "  keys   k kill  r restart  p partition  h heal  s status  q quit  " +
   "(to choose a node, press 1-9 before k, r or p; k and p default to the leader)"

@@ -1,6 +1,6 @@
 /** Describes flags for `--help`, in two columns. */
-import type { Flag } from "../live/options/Flag.js"
-import * as Flags from "./Flags.js"
+import type { Flag } from "../live/options/Flag.ts"
+import * as Flags from "./Flags.ts"
 
 const COLUMNS = 80
 

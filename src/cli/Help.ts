@@ -1,9 +1,9 @@
 /**
  * What `--help` prints: an overview, or the usage of one command. Plain text of at most 80 columns.
  */
-import * as CommandFlags from "./CommandFlags.js"
-import * as FlagsHelp from "./FlagsHelp.js"
-import { text as node } from "./NodeHelp.js"
+import * as CommandFlags from "./CommandFlags.ts"
+import * as FlagsHelp from "./FlagsHelp.ts"
+import { text as node } from "./NodeHelp.ts"
 
 const overview = `raftcache: a replicated, strongly consistent cache for any Redis client
 

@@ -1,12 +1,12 @@
 /** Chooses the data folder of a node that the command runs. */
 import { Cause, Effect } from "effect"
 import * as Path from "node:path"
-import * as FolderReader from "../live/FolderReader.js"
-import * as NearbyData from "../live/NearbyData.js"
-import * as DataFolder from "../node/log/DataFolder.js"
-import * as ReplacedMark from "../node/log/ReplacedMark.js"
-import type { StorageError } from "../service/Storage.js"
-import { CommandError } from "./CommandError.js"
+import * as FolderReader from "../live/FolderReader.ts"
+import * as NearbyData from "../live/NearbyData.ts"
+import * as DataFolder from "../node/log/DataFolder.ts"
+import * as ReplacedMark from "../node/log/ReplacedMark.ts"
+import type { StorageError } from "../service/Storage.ts"
+import { CommandError } from "./CommandError.ts"
 
 export const hasData = (folder: string): Effect.Effect<boolean> =>
   FolderReader.holds(folder, DataFolder.FILE)

@@ -1,8 +1,8 @@
 /** What `raftcache help node` prints. */
 import { Record } from "effect"
-import type { Section } from "../live/options/Flag.js"
-import * as CommandFlags from "./CommandFlags.js"
-import * as FlagsHelp from "./FlagsHelp.js"
+import type { Section } from "../live/options/Flag.ts"
+import * as CommandFlags from "./CommandFlags.ts"
+import * as FlagsHelp from "./FlagsHelp.ts"
 
 const titles: Readonly<Record<Section, string>> = {
   cluster: "The cluster",

@@ -4,15 +4,15 @@
  */
 import { Effect, Queue } from "effect"
 import * as Path from "node:path"
-import type * as RaftCache from "../cache/RaftCache.js"
-import * as FolderReader from "../live/FolderReader.js"
-import * as MachineMemory from "../live/memory/MachineMemory.js"
-import type * as NodeOptions from "../live/NodeOptions.js"
-import { VERSION } from "../live/Version.js"
-import * as DataFolder from "../node/log/DataFolder.js"
-import type { Node, ReadOutcome } from "../node/Node.js"
-import type { ReloadRequests } from "../redis/server/Reload.js"
-import * as Members from "../service/Members.js"
+import type * as RaftCache from "../cache/RaftCache.ts"
+import * as FolderReader from "../live/FolderReader.ts"
+import * as MachineMemory from "../live/memory/MachineMemory.ts"
+import type * as NodeOptions from "../live/NodeOptions.ts"
+import { VERSION } from "../live/Version.ts"
+import * as DataFolder from "../node/log/DataFolder.ts"
+import type { Node, ReadOutcome } from "../node/Node.ts"
+import type { ReloadRequests } from "../redis/server/Reload.ts"
+import * as Members from "../service/Members.ts"
 
 export const starting = (
   { data }: Pick<RaftCache.Options, "data">,

@@ -8,16 +8,16 @@
  */
 import { Effect, Result } from "effect"
 import { isDeepStrictEqual } from "node:util"
-import * as InputFile from "../live/InputFile.js"
-import * as TypedText from "../live/options/TypedText.js"
-import type { Credentials } from "../live/RedisClient.js"
-import { codeOf } from "../live/SystemError.js"
-import * as ClusterSecret from "../live/tcp/ClusterSecret.js"
-import type { RedisUrl } from "../live/tls/RedisUrl.js"
-import * as PasswordHash from "../redis/state/PasswordHash.js"
-import * as Users from "../redis/state/Users.js"
-import type * as CommandFlags from "./CommandFlags.js"
-import * as Flags from "./Flags.js"
+import * as InputFile from "../live/InputFile.ts"
+import * as TypedText from "../live/options/TypedText.ts"
+import type { Credentials } from "../live/RedisClient.ts"
+import { codeOf } from "../live/SystemError.ts"
+import * as ClusterSecret from "../live/tcp/ClusterSecret.ts"
+import type { RedisUrl } from "../live/tls/RedisUrl.ts"
+import * as PasswordHash from "../redis/state/PasswordHash.ts"
+import * as Users from "../redis/state/Users.ts"
+import type * as CommandFlags from "./CommandFlags.ts"
+import * as Flags from "./Flags.ts"
 
 type Options = Pick<
   Flags.Values<typeof CommandFlags.operate>,
@@ -121,7 +121,7 @@ export const users = (
     const { requirepass, requirepassFile, users: usersFile } = options
     const password = yield* passwordOf("requirepass", requirepassFile, requirepass, true)
     // The rules of users need all commands, which the other functions of this file do not.
-    const UsersFile = yield* Effect.promise(() => import("../redis/acl/UsersFile.js"))
+    const UsersFile = yield* Effect.promise(() => import("../redis/acl/UsersFile.ts"))
     const found = yield* Effect.mapError(
       UsersFile.read({ usersFile, password }),
       (why) => usage(`--users: ${why}`)

@@ -1,6 +1,6 @@
 /** What a user may have meant by a flag or a command that does not exist. */
-import * as Spelling from "../api/Spelling.js"
-import * as Signatures from "../contract/Signatures.js"
+import * as Spelling from "../api/Spelling.ts"
+import * as Signatures from "../contract/Signatures.ts"
 
 /** Names of Redis, redis-cli, etcd and etcdctl. The first of ours that the command has is meant. */
 const FOREIGN = new Map<string, ReadonlyArray<string>>(Object.entries({

@@ -1,14 +1,14 @@
 /** `raftcache keys` and `raftcache locks`, which ask a node for their rows page by page. */
 import { Effect } from "effect"
-import { PLACES } from "../kv/values/HashOrderedMap.js"
-import * as RedisClient from "../live/RedisClient.js"
-import { formatAddress } from "../service/Members.js"
-import { CommandError } from "./CommandError.js"
-import * as CommandFlags from "./CommandFlags.js"
-import * as Flags from "./Flags.js"
-import * as ProgressBar from "./ProgressBar.js"
-import * as SurveyText from "./SurveyText.js"
-import * as Target from "./Target.js"
+import { PLACES } from "../kv/values/HashOrderedMap.ts"
+import * as RedisClient from "../live/RedisClient.ts"
+import { formatAddress } from "../service/Members.ts"
+import { CommandError } from "./CommandError.ts"
+import * as CommandFlags from "./CommandFlags.ts"
+import * as Flags from "./Flags.ts"
+import * as ProgressBar from "./ProgressBar.ts"
+import * as SurveyText from "./SurveyText.ts"
+import * as Target from "./Target.ts"
 
 type Failure = RedisClient.RedisClientError | CommandError
 type Ask = (...words: ReadonlyArray<string>) => Effect.Effect<unknown, Failure>

@@ -1,6 +1,6 @@
 /** What `raftcache keys` and `raftcache locks` print. Names have one character for each byte. */
 import { isUtf8 } from "node:buffer"
-import { quote } from "../kv/CommandText.js"
+import { quote } from "../kv/CommandText.ts"
 
 export type Sum = [prefix: string, database: number, keys: number, bytes: number, evictable: number]
 

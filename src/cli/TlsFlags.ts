@@ -1,10 +1,10 @@
 /** The flags of a node for TLS. One set of files serves its Redis server and `--join`. */
 import { Effect } from "effect"
-import * as TlsFiles from "../live/tls/TlsFiles.js"
-import type { ServerTls } from "../live/tls/TlsOptions.js"
-import * as ClientTls from "../redis/tls/ClientTls.js"
-import * as CommandFlags from "./CommandFlags.js"
-import * as Flags from "./Flags.js"
+import * as TlsFiles from "../live/tls/TlsFiles.ts"
+import type { ServerTls } from "../live/tls/TlsOptions.ts"
+import * as ClientTls from "../redis/tls/ClientTls.ts"
+import * as CommandFlags from "./CommandFlags.ts"
+import * as Flags from "./Flags.ts"
 
 export interface Tls {
   readonly server?: ServerTls

@@ -4,16 +4,16 @@
  */
 import { Data, Effect, Result } from "effect"
 import * as Path from "node:path"
-import * as FolderLock from "../live/FolderLock.js"
-import * as FolderReader from "../live/FolderReader.js"
-import * as LogSurvey from "../node/log/LogSurvey.js"
-import type { DiskError } from "../service/Disk.js"
-import type { StorageError } from "../service/Storage.js"
-import type { CommandError } from "./CommandError.js"
-import * as CommandFlags from "./CommandFlags.js"
-import * as Flags from "./Flags.js"
-import * as WalReplay from "./WalReplay.js"
-import * as WalText from "./WalText.js"
+import * as FolderLock from "../live/FolderLock.ts"
+import * as FolderReader from "../live/FolderReader.ts"
+import * as LogSurvey from "../node/log/LogSurvey.ts"
+import type { DiskError } from "../service/Disk.ts"
+import type { StorageError } from "../service/Storage.ts"
+import type { CommandError } from "./CommandError.ts"
+import * as CommandFlags from "./CommandFlags.ts"
+import * as Flags from "./Flags.ts"
+import * as WalReplay from "./WalReplay.ts"
+import * as WalText from "./WalText.ts"
 
 /** The log is damaged or cannot be read. */
 export class WalError extends Data.TaggedError("WalError")<{ readonly message: string }> {}

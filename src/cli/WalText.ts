@@ -3,16 +3,16 @@
  * programs.
  */
 import { Result } from "effect"
-import * as CommandText from "../kv/CommandText.js"
-import type * as LogSurvey from "../node/log/LogSurvey.js"
-import * as SnapshotFiles from "../node/log/SnapshotFiles.js"
-import type { HardState } from "../raft/Action.js"
-import * as Configurations from "../raft/Configuration.js"
-import type { Entry } from "../raft/Entry.js"
-import * as Entries from "../raft/Entry.js"
-import type { Index } from "../raft/EntryId.js"
-import type * as LogRecord from "../wire/LogRecord.js"
-import * as Proposal from "../wire/Proposal.js"
+import * as CommandText from "../kv/CommandText.ts"
+import type * as LogSurvey from "../node/log/LogSurvey.ts"
+import * as SnapshotFiles from "../node/log/SnapshotFiles.ts"
+import type { HardState } from "../raft/Action.ts"
+import * as Configurations from "../raft/Configuration.ts"
+import type { Entry } from "../raft/Entry.ts"
+import * as Entries from "../raft/Entry.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type * as LogRecord from "../wire/LogRecord.ts"
+import * as Proposal from "../wire/Proposal.ts"
 
 /** The log indexes to show, both inclusive. */
 export interface Range {

@@ -4,7 +4,7 @@
  * a string only once. The type is branded, so that the compiler rejects strings that were not made
  * from bytes, such as "ключ".
  */
-import * as Latin1 from "../base/bytes/Latin1.js"
+import * as Latin1 from "../base/bytes/Latin1.ts"
 
 export type Key = string & { readonly Key: unique symbol }
 

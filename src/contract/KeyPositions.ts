@@ -2,8 +2,8 @@
  * Where the keys are among the words of a request, as in the key specifications of Redis and
  * Valkey: at fixed positions, or at positions that the request itself tells.
  */
-import * as Latin1 from "../base/bytes/Latin1.js"
-import type { Words } from "./Command.js"
+import * as Latin1 from "../base/bytes/Latin1.ts"
+import type { Words } from "./Command.ts"
 
 /** Fixed positions, as in Redis: first, last (counted from the end if negative) and step. */
 export type Keys = readonly [first: number, last: number, step: number]

@@ -2,13 +2,13 @@
  * Turns a request into what enters the log. Lengths are checked here and never when an entry is
  * applied, so that a later version may change their limits.
  */
-import * as Integer from "../base/bytes/Integer.js"
-import * as Latin1 from "../base/bytes/Latin1.js"
-import * as Command from "./Command.js"
-import * as Key from "./Key.js"
-import type { KeyPositions } from "./KeyPositions.js"
-import { indexesOf } from "./KeyPositions.js"
-import { tooLarge } from "./replies/ErrorTexts.js"
+import * as Integer from "../base/bytes/Integer.ts"
+import * as Latin1 from "../base/bytes/Latin1.ts"
+import * as Command from "./Command.ts"
+import * as Key from "./Key.ts"
+import type { KeyPositions } from "./KeyPositions.ts"
+import { indexesOf } from "./KeyPositions.ts"
+import { tooLarge } from "./replies/ErrorTexts.ts"
 
 type Logged = KeyPositions & { readonly name: string }
 

@@ -1,5 +1,5 @@
 /** The commands by which a cluster is checked and corrected. Since `Levels.CHECKS`. */
-import * as Layout from "../base/bytes/Layout.js"
+import * as Layout from "../base/bytes/Layout.ts"
 
 /** Changes nothing. Each node digests its replica at this entry (node/checks/Comparisons.ts). */
 export interface Compare {

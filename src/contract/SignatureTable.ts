@@ -2,7 +2,7 @@
  * What the sender of a command must know about it, without the code that runs it. This repeats a
  * part of kv/CommandTable.ts, and test/contract/Signatures.test.ts shows any difference.
  */
-import type { InOptions, KeyPositions } from "./KeyPositions.js"
+import type { InOptions, KeyPositions } from "./KeyPositions.ts"
 
 /** A `Logged` command goes through the log like a `Write`, but changes no key. */
 export const kinds = ["Read", "Write", "Logged"] as const

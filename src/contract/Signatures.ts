@@ -1,11 +1,11 @@
 /** Finds the command of a request for its sender, which does not run the command. */
-import * as Command from "./Command.js"
-import type { Key } from "./Key.js"
-import type { KeyPositions } from "./KeyPositions.js"
-import { indexesOf, NO_KEYS } from "./KeyPositions.js"
-import type { Kind } from "./SignatureTable.js"
-import { kinds, rows } from "./SignatureTable.js"
-import { finderOf, keyAt } from "./Words.js"
+import * as Command from "./Command.ts"
+import type { Key } from "./Key.ts"
+import type { KeyPositions } from "./KeyPositions.ts"
+import { indexesOf, NO_KEYS } from "./KeyPositions.ts"
+import type { Kind } from "./SignatureTable.ts"
+import { kinds, rows } from "./SignatureTable.ts"
+import { finderOf, keyAt } from "./Words.ts"
 
 export interface Signature extends KeyPositions {
   /** `name` and `arity` are as in kv/commands/Description.ts. */

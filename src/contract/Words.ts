@@ -1,6 +1,6 @@
 /** What can be said about the words of a request without a store. */
-import type { Words } from "./Command.js"
-import * as Key from "./Key.js"
+import type { Words } from "./Command.ts"
+import * as Key from "./Key.ts"
 
 export const wrongArity = (name: string): string =>
   `ERR wrong number of arguments for '${name}' command`

@@ -4,18 +4,18 @@
  * finds the leader, also after a change of leader, and by default all reads are linearizable.
  */
 import { Config, Effect, Layer } from "effect"
-import { RaftCache } from "../cache/CacheService.js"
-import type { World } from "../cache/node/NodePorts.js"
-import type * as Nodes from "../cache/RaftCache.js"
-import { ready } from "../cache/Values.js"
-import type { Removed } from "../node/Node.js"
-import type * as ServerOptions from "../redis/server/ServerOptions.js"
-import type { RedisServerError } from "../service/RedisServer.js"
-import * as NodeCode from "./NodeCode.js"
-import * as Starting from "./Starting.js"
+import { RaftCache } from "../cache/CacheService.ts"
+import type { World } from "../cache/node/NodePorts.ts"
+import type * as Nodes from "../cache/RaftCache.ts"
+import { ready } from "../cache/Values.ts"
+import type { Removed } from "../node/Node.ts"
+import type * as ServerOptions from "../redis/server/ServerOptions.ts"
+import type { RedisServerError } from "../service/RedisServer.ts"
+import * as NodeCode from "./NodeCode.ts"
+import * as Starting from "./Starting.ts"
 
-export * from "../cache/Api.js"
-export type { Services } from "../cache/RaftCache.js"
+export * from "../cache/Api.ts"
+export type { Services } from "../cache/RaftCache.ts"
 
 /** The server for Redis clients. `RedisServer.layer` has further options. */
 export interface RedisOptions

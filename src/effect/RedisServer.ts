@@ -1,9 +1,9 @@
 /** The server for Redis clients, as a layer on top of a node. */
-import type * as Server from "../redis/server/Server.js"
-import * as NodeCode from "./NodeCode.js"
+import type * as Server from "../redis/server/Server.ts"
+import * as NodeCode from "./NodeCode.ts"
 
-export type { Options } from "../redis/server/ServerOptions.js"
-export * from "../service/RedisServer.js"
+export type { Options } from "../redis/server/ServerOptions.ts"
+export * from "../service/RedisServer.ts"
 
 /**
  * Serves Redis clients until its scope closes. Then the node hands over its leadership, and the

@@ -1,6 +1,6 @@
 /** Converts a state machine with schemas of Effect for its replicas. */
-import * as Schemas from "../cache/Schemas.js"
-import * as Definition from "../machine/Definition.js"
+import * as Schemas from "../cache/Schemas.ts"
+import * as Definition from "../machine/Definition.ts"
 
 const FROM_EFFECT_3 = "If Effect 3 has written the data, give the schemas the JSON that they had " +
   "there: see docs/upgrades.md#schemas."

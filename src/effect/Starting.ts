@@ -1,6 +1,6 @@
 /** Lets the layer of a node wait until a majority of the members runs. */
 import { Effect, Layer } from "effect"
-import type { Unavailable } from "../cache/CacheError.js"
+import type { Unavailable } from "../cache/CacheError.ts"
 
 /**
  * Repeats `ask` until the node can serve it, however long the other members take to start. Fails if

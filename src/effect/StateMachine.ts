@@ -4,20 +4,20 @@
  * commands in the same order.
  */
 import type { Effect, Layer } from "effect"
-import type { Unavailable } from "../cache/CacheError.js"
-import type { WriteError } from "../cache/CacheService.js"
-import type { Definition } from "../machine/Definition.js"
-import type * as MachineLayers from "../machine/MachineLayers.js"
-import type { Replicated } from "../machine/Replicated.js"
-import { tagOf } from "../machine/Replicated.js"
-import type { ReadMode, Removed, Status } from "../node/Node.js"
-import type { StorageError } from "../service/Storage.js"
-import * as NodeCode from "./NodeCode.js"
-import type * as RaftCache from "./RaftCache.js"
-import { rulesOf } from "./Rules.js"
-import * as Starting from "./Starting.js"
+import type { Unavailable } from "../cache/CacheError.ts"
+import type { WriteError } from "../cache/CacheService.ts"
+import type { Definition } from "../machine/Definition.ts"
+import type * as MachineLayers from "../machine/MachineLayers.ts"
+import type { Replicated } from "../machine/Replicated.ts"
+import { tagOf } from "../machine/Replicated.ts"
+import type { ReadMode, Removed, Status } from "../node/Node.ts"
+import type { StorageError } from "../service/Storage.ts"
+import * as NodeCode from "./NodeCode.ts"
+import type * as RaftCache from "./RaftCache.ts"
+import { rulesOf } from "./Rules.ts"
+import * as Starting from "./Starting.ts"
 
-export type { Definition, Moment, SchemaOf } from "../machine/Definition.js"
+export type { Definition, Moment, SchemaOf } from "../machine/Definition.ts"
 export type { Replicated }
 
 /** A state machine. Its functions require the layer that runs it (`StateMachine.layer`). */

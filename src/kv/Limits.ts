@@ -3,8 +3,8 @@
  * are constants. Only the simulator and tests use other limits, which are so low that a few small
  * keys reach them.
  */
-import { STEP_BYTES } from "../base/Steps.js"
-import * as Reply from "../contract/replies/Reply.js"
+import { STEP_BYTES } from "../base/Steps.ts"
+import * as Reply from "../contract/replies/Reply.ts"
 
 /** Limits for the writes of one log entry, in bytes as commands/CommandCost.ts counts them. */
 export interface Sum {

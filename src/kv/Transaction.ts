@@ -7,21 +7,21 @@
  * Below `Levels.WHOLE_TRANSACTIONS`, the cost is estimated beforehand, and only a write that stores
  * too much undoes the others.
  */
-import type * as Steps from "../base/Steps.js"
-import type { Transaction, Watched, Words } from "../contract/Command.js"
-import * as Levels from "../contract/Levels.js"
-import type { DeferredReply } from "../contract/replies/DeferredReply.js"
-import { endAll } from "../contract/replies/DeferredReply.js"
-import { OUT_OF_MEMORY } from "../contract/replies/ErrorTexts.js"
-import { little } from "./commands/CommandCost.js"
-import type { DataCommand } from "./commands/DataCommand.js"
-import { WRITES_TOO_MUCH } from "./commands/EntryBudget.js"
-import * as Growth from "./commands/Growth.js"
-import * as Selection from "./commands/Selection.js"
-import type { Entry } from "./Request.js"
-import { find, findWellFormed, needsMemory, run } from "./Request.js"
-import { guardOf, needsLog } from "./store/Guard.js"
-import { ScriptTable } from "./store/ScriptTable.js"
+import type * as Steps from "../base/Steps.ts"
+import type { Transaction, Watched, Words } from "../contract/Command.ts"
+import * as Levels from "../contract/Levels.ts"
+import type { DeferredReply } from "../contract/replies/DeferredReply.ts"
+import { endAll } from "../contract/replies/DeferredReply.ts"
+import { OUT_OF_MEMORY } from "../contract/replies/ErrorTexts.ts"
+import { little } from "./commands/CommandCost.ts"
+import type { DataCommand } from "./commands/DataCommand.ts"
+import { WRITES_TOO_MUCH } from "./commands/EntryBudget.ts"
+import * as Growth from "./commands/Growth.ts"
+import * as Selection from "./commands/Selection.ts"
+import type { Entry } from "./Request.ts"
+import { find, findWellFormed, needsMemory, run } from "./Request.ts"
+import { guardOf, needsLog } from "./store/Guard.ts"
+import { ScriptTable } from "./store/ScriptTable.ts"
 
 const discarded = (error: string): string =>
   `EXECABORT Transaction discarded because of: ${error.replace(/^ERR /, "")}`

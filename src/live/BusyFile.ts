@@ -4,8 +4,8 @@
  * repeated.
  */
 import * as FileSystem from "node:fs"
-import { codeOf } from "./SystemError.js"
-import * as SystemTime from "./SystemTime.js"
+import { codeOf } from "./SystemError.ts"
+import * as SystemTime from "./SystemTime.ts"
 
 /** Limits the pauses of one call in all, because a lack of permission has the same codes. */
 export const PATIENCE_MILLIS = 10_000

@@ -7,9 +7,9 @@
  * the socket. In both cases the call gets that time back, once, and at most as much as its timeout.
  */
 import { Clock, Context, Duration, Effect, type Fiber } from "effect"
-import * as Simulation from "../api/Simulation.js"
-import { monotonicMillis } from "../service/MonotonicTime.js"
-import * as SystemTime from "./SystemTime.js"
+import * as Simulation from "../api/Simulation.ts"
+import { monotonicMillis } from "../service/MonotonicTime.ts"
+import * as SystemTime from "./SystemTime.ts"
 
 /** Calls `work` after `millis`, but never at once, unless the result is called before. */
 export type Timer = (millis: number, work: () => void) => SystemTime.Cancel

@@ -10,8 +10,8 @@
 import { Effect } from "effect"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"
-import type { Disk, DiskError } from "../service/Disk.js"
-import * as SystemError from "./SystemError.js"
+import type { Disk, DiskError } from "../service/Disk.ts"
+import * as SystemError from "./SystemError.ts"
 
 /** The flag for direct reads; undefined on systems that have none. */
 const O_DIRECT: number | undefined = FileSystem.constants.O_DIRECT

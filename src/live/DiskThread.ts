@@ -7,7 +7,7 @@
 import { Effect, type Scope } from "effect"
 import * as FileSystem from "node:fs"
 import { Worker } from "node:worker_threads"
-import * as Runtime from "./Runtime.js"
+import * as Runtime from "./Runtime.ts"
 
 type Done = (error: Error | null) => void
 

@@ -5,10 +5,10 @@
  * It also takes the place of Effect's own scheduler, whose `setImmediate` fake timers replace.
  */
 import type { Scheduler } from "effect"
-import * as Tasks from "../service/Tasks.js"
-import * as AsyncContext from "./AsyncContext.js"
-import * as ImmediateScheduler from "./ImmediateScheduler.js"
-import * as SystemTime from "./SystemTime.js"
+import * as Tasks from "../service/Tasks.ts"
+import * as AsyncContext from "./AsyncContext.ts"
+import * as ImmediateScheduler from "./ImmediateScheduler.ts"
+import * as SystemTime from "./SystemTime.ts"
 
 /**
  * Maximum number of microtasks before timers get their turn, because a loop of requests may be

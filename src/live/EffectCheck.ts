@@ -1,7 +1,7 @@
 /** An embedded node runs on the Effect of its application, which may be newer than this package. */
 import { Effect, Layer, Version } from "effect"
-import * as Tasks from "../service/Tasks.js"
-import { VERSION } from "./Version.js"
+import * as Tasks from "../service/Tasks.ts"
+import { VERSION } from "./Version.ts"
 
 const refusal = (): Error =>
   new Error(

@@ -1,8 +1,8 @@
 /** The addresses of a node's Redis port (service/Endpoints.ts), as texts and for a single node. */
 import { Layer, Result } from "effect"
-import type { Endpoint } from "../service/Endpoints.js"
-import { alone, Endpoints } from "../service/Endpoints.js"
-import * as Members from "../service/Members.js"
+import type { Endpoint } from "../service/Endpoints.ts"
+import { alone, Endpoints } from "../service/Endpoints.ts"
+import * as Members from "../service/Members.ts"
 
 export const layerAlone: Layer.Layer<Endpoints> = Layer.sync(Endpoints, alone)
 

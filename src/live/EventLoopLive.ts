@@ -1,8 +1,8 @@
 /** The event loop of this process, as a service. */
-import * as Background from "../service/Background.js"
-import type { EventLoop } from "../service/EventLoop.js"
-import { scheduleTask } from "./ImmediateScheduler.js"
-import { after, afterIo, monotonicMillis, nowMillis, soon } from "./SystemTime.js"
+import * as Background from "../service/Background.ts"
+import type { EventLoop } from "../service/EventLoop.ts"
+import { scheduleTask } from "./ImmediateScheduler.ts"
+import { after, afterIo, monotonicMillis, nowMillis, soon } from "./SystemTime.ts"
 
 export const service: EventLoop["Service"] = {
   nowMillis,

@@ -7,7 +7,7 @@
 import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import * as FileSystem from "node:fs"
-import * as SystemError from "./SystemError.js"
+import * as SystemError from "./SystemError.ts"
 
 /**
  * `Held`: this process has the lock. `Taken`: another one has it. `Unavailable`: no lock is

@@ -5,9 +5,9 @@
 import { Effect, Layer } from "effect"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"
-import { Disk, DiskError } from "../service/Disk.js"
-import * as DirectRead from "./DirectRead.js"
-import * as SystemError from "./SystemError.js"
+import { Disk, DiskError } from "../service/Disk.ts"
+import * as DirectRead from "./DirectRead.ts"
+import * as SystemError from "./SystemError.ts"
 
 /** Whether the folder exists and contains the file. */
 export const holds = (folder: string, file: string): Effect.Effect<boolean> =>

@@ -5,14 +5,14 @@
 import { Deferred, Effect, Result } from "effect"
 import * as FileSystem from "node:fs"
 import * as Path from "node:path"
-import * as ReplacedMark from "../node/log/ReplacedMark.js"
-import * as StorageFailure from "../node/log/StorageFailure.js"
-import { NEWEST } from "../raft/FeatureLevel.js"
-import type { NetworkError } from "../service/Network.js"
-import { Network } from "../service/Network.js"
-import type { Recovered, StorageError } from "../service/Storage.js"
-import * as TcpLink from "./tcp/TcpLink.js"
-import * as TcpNetwork from "./tcp/TcpNetwork.js"
+import * as ReplacedMark from "../node/log/ReplacedMark.ts"
+import * as StorageFailure from "../node/log/StorageFailure.ts"
+import { NEWEST } from "../raft/FeatureLevel.ts"
+import type { NetworkError } from "../service/Network.ts"
+import { Network } from "../service/Network.ts"
+import type { Recovered, StorageError } from "../service/Storage.ts"
+import * as TcpLink from "./tcp/TcpLink.ts"
+import * as TcpNetwork from "./tcp/TcpNetwork.ts"
 
 /** The longest delay between two attempts to dial, and some time for the handshake. */
 export const LISTEN_MILLIS = TcpLink.BACK_OFF_MAX_MILLIS + 200

@@ -4,7 +4,7 @@
  */
 import { createReadStream } from "node:fs"
 import { stat } from "node:fs/promises"
-import * as TextInput from "./TextInput.js"
+import * as TextInput from "./TextInput.ts"
 
 /** Opening `/dev/stdin` fails if the input is a socket, as under `ssh` or in a child of Node.js. */
 export const isStandardInput = (path: string): boolean => path === "-" || path === "/dev/stdin"

@@ -7,10 +7,10 @@
  */
 import { Clock, Context, Layer, Logger, Random, Scheduler } from "effect"
 import { randomInt } from "node:crypto"
-import * as SeededRandom from "../service/SeededRandom.js"
-import * as AsyncContext from "./AsyncContext.js"
-import * as EagerScheduler from "./EagerScheduler.js"
-import * as SystemTime from "./SystemTime.js"
+import * as SeededRandom from "../service/SeededRandom.ts"
+import * as AsyncContext from "./AsyncContext.ts"
+import * as EagerScheduler from "./EagerScheduler.ts"
+import * as SystemTime from "./SystemTime.ts"
 
 const defaultClock = Context.get(Context.empty(), Clock.Clock)
 

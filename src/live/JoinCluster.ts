@@ -5,15 +5,15 @@
  * a configuration.
  */
 import { Effect, Result, Schedule } from "effect"
-import * as JoinCommand from "../node/JoinCommand.js"
-import type { Member } from "../service/Members.js"
-import * as Members from "../service/Members.js"
-import { spacedUpTo } from "../service/MonotonicTime.js"
-import type { Recovered } from "../service/Storage.js"
-import * as ErrorReason from "../wire/ErrorReason.js"
-import type * as RespValue from "../wire/RespValue.js"
-import * as RedisClient from "./RedisClient.js"
-import { RedisClientError } from "./RedisClient.js"
+import * as JoinCommand from "../node/JoinCommand.ts"
+import type { Member } from "../service/Members.ts"
+import * as Members from "../service/Members.ts"
+import { spacedUpTo } from "../service/MonotonicTime.ts"
+import type { Recovered } from "../service/Storage.ts"
+import * as ErrorReason from "../wire/ErrorReason.ts"
+import type * as RespValue from "../wire/RespValue.ts"
+import * as RedisClient from "./RedisClient.ts"
+import { RedisClientError } from "./RedisClient.ts"
 
 export interface Join {
   /** Address where any member serves Redis clients. */

@@ -4,7 +4,7 @@
  */
 import type { StatsFs } from "node:fs"
 import { statfsSync } from "node:fs"
-import { monotonicMillis } from "./SystemTime.js"
+import { monotonicMillis } from "./SystemTime.ts"
 
 /** Far above the sync of a healthy disk, and far below an election timeout. */
 export const LATE_MILLIS = 50

@@ -6,9 +6,9 @@
 import { Effect } from "effect"
 import { readdir } from "node:fs/promises"
 import * as Path from "node:path"
-import * as DataFolder from "../node/log/DataFolder.js"
-import { StorageError } from "../service/Storage.js"
-import * as FolderReader from "./FolderReader.js"
+import * as DataFolder from "../node/log/DataFolder.ts"
+import { StorageError } from "../service/Storage.ts"
+import * as FolderReader from "./FolderReader.ts"
 
 /** Fails if the parent or a direct subfolder of the new folder `path` has data that `isOwn`. */
 export const refuse = (

@@ -1,8 +1,8 @@
 /** Logs the progress of a node that needs long to catch up after its start. */
 import { Effect, Layer, type Scope } from "effect"
-import * as Checkups from "../node/checks/Checkups.js"
-import { Node } from "../node/Node.js"
-import { monotonicNow } from "../service/MonotonicTime.js"
+import * as Checkups from "../node/checks/Checkups.ts"
+import { Node } from "../node/Node.ts"
+import { monotonicNow } from "../service/MonotonicTime.ts"
 
 /** The time until the first line, and between two lines. */
 export const INTERVAL_MILLIS = 10_000

@@ -2,7 +2,7 @@
 import { Predicate } from "effect"
 import { statfsSync } from "node:fs"
 import { dirname } from "node:path"
-import { DiskError } from "../service/Disk.js"
+import { DiskError } from "../service/Disk.ts"
 
 /** The code of an error of LostFile.ts. The system has none for it. */
 export const REPLACED = "ERR_REPLACED"

@@ -3,8 +3,8 @@
  * takes about a third of the processor time of an idle leader.
  */
 import { Effect } from "effect"
-import type * as Ticker from "../node/Ticker.js"
-import * as SystemTime from "./SystemTime.js"
+import type * as Ticker from "../node/Ticker.ts"
+import * as SystemTime from "./SystemTime.ts"
 
 export const alarm: Ticker.Alarm = (ring) =>
   Effect.gen(function*() {

@@ -15,11 +15,11 @@ import { Effect } from "effect"
 import { writeSync } from "node:fs"
 import * as Net from "node:net"
 import * as Tls from "node:tls"
-import type { Handlers, Socket as Port } from "../service/Socket.js"
-import * as Runtime from "./Runtime.js"
-import * as SystemTime from "./SystemTime.js"
-import type { Bound, Found } from "./tcp/HostName.js"
-import * as TlsAcceptor from "./tcp/TlsAcceptor.js"
+import type { Handlers, Socket as Port } from "../service/Socket.ts"
+import * as Runtime from "./Runtime.ts"
+import * as SystemTime from "./SystemTime.ts"
+import type { Bound, Found } from "./tcp/HostName.ts"
+import * as TlsAcceptor from "./tcp/TlsAcceptor.ts"
 
 /** Size of the shared buffer: as much as an ordinary socket reads at once. */
 const BUFFER_BYTES = 64 * 1024

@@ -5,7 +5,7 @@
  * must be a limited number of different reasons and peers.
  */
 import { Effect } from "effect"
-import { monotonicNow } from "../service/MonotonicTime.js"
+import { monotonicNow } from "../service/MonotonicTime.ts"
 
 export const INTERVAL_MILLIS = 60_000
 

@@ -3,13 +3,13 @@
  * (cache/Simulated.ts). The node runs the definition that the test was given.
  */
 import { Effect, Layer } from "effect"
-import type * as NodeOptions from "../live/NodeOptions.js"
-import type { Node } from "../node/Node.js"
-import type { Rules } from "./Definition.js"
-import * as MachineService from "./MachineService.js"
-import { Replica } from "./Replica.js"
-import type { Replicated } from "./Replicated.js"
-import { tagOf } from "./Replicated.js"
+import type * as NodeOptions from "../live/NodeOptions.ts"
+import type { Node } from "../node/Node.ts"
+import type { Rules } from "./Definition.ts"
+import * as MachineService from "./MachineService.ts"
+import { Replica } from "./Replica.ts"
+import type { Replicated } from "./Replicated.ts"
+import { tagOf } from "./Replicated.ts"
 
 export interface Parts<State, Command, Answer> {
   readonly node: Node["Service"]

@@ -7,7 +7,7 @@
  * such as `HashMap`, count as immutable.
  */
 import { Option, Result } from "effect"
-import * as OlderEffect from "../api/OlderEffect.js"
+import * as OlderEffect from "../api/OlderEffect.ts"
 
 const tagOf = (value: object): string => Object.prototype.toString.call(value).slice(8, -1)
 

@@ -1,9 +1,9 @@
 /** What an application defines for a state machine of its own (StateMachine.ts). */
-import type * as Api from "../api/Machine.js"
-import type { SchemaOf } from "../cache/Schemas.js"
-import type * as StoredJson from "../cache/StoredJson.js"
+import type * as Api from "../api/Machine.ts"
+import type { SchemaOf } from "../cache/Schemas.ts"
+import type * as StoredJson from "../cache/StoredJson.ts"
 
-export type { Moment } from "../api/Machine.js"
+export type { Moment } from "../api/Machine.ts"
 
 export type { SchemaOf }
 

@@ -3,15 +3,15 @@
  * process that cannot read them then changes no file, and takes part in no election.
  */
 import { Effect } from "effect"
-import * as FolderReader from "../live/FolderReader.js"
-import * as NewCluster from "../node/log/NewCluster.js"
-import * as SnapshotFiles from "../node/log/SnapshotFiles.js"
-import { Disk } from "../service/Disk.js"
-import type { StorageError } from "../service/Storage.js"
-import * as Proposal from "../wire/Proposal.js"
-import type { Rules } from "./Definition.js"
-import { orVersionError } from "./MachineService.js"
-import { Replica } from "./Replica.js"
+import * as FolderReader from "../live/FolderReader.ts"
+import * as NewCluster from "../node/log/NewCluster.ts"
+import * as SnapshotFiles from "../node/log/SnapshotFiles.ts"
+import { Disk } from "../service/Disk.ts"
+import type { StorageError } from "../service/Storage.ts"
+import * as Proposal from "../wire/Proposal.ts"
+import type { Rules } from "./Definition.ts"
+import { orVersionError } from "./MachineService.ts"
+import { Replica } from "./Replica.ts"
 
 export const run = <State, Command, Answer>(
   machine: Rules<State, Command, Answer>,

@@ -3,15 +3,15 @@
  * log, in production and in simulation.
  */
 import { Result, Schema } from "effect"
-import type { Invalid } from "../cache/CacheError.js"
-import * as StoredJson from "../cache/StoredJson.js"
-import * as StorageFailure from "../node/log/StorageFailure.js"
-import type { Chore, Restoring } from "../service/StateMachine.js"
-import { StorageError } from "../service/Storage.js"
-import * as DefensiveCopies from "./DefensiveCopies.js"
-import type { Rules } from "./Definition.js"
-import type { Announcement } from "./LogCommand.js"
-import * as LogCommand from "./LogCommand.js"
+import type { Invalid } from "../cache/CacheError.ts"
+import * as StoredJson from "../cache/StoredJson.ts"
+import * as StorageFailure from "../node/log/StorageFailure.ts"
+import type { Chore, Restoring } from "../service/StateMachine.ts"
+import { StorageError } from "../service/Storage.ts"
+import * as DefensiveCopies from "./DefensiveCopies.ts"
+import type { Rules } from "./Definition.ts"
+import type { Announcement } from "./LogCommand.ts"
+import * as LogCommand from "./LogCommand.ts"
 
 const FIRST_VERSION = 1
 

@@ -1,10 +1,10 @@
 /** The service through which an application reaches the replica of its state machine. */
 import type { Effect } from "effect"
 import { Context } from "effect"
-import type { Unavailable } from "../cache/CacheError.js"
-import type { WriteError } from "../cache/CacheService.js"
-import type { ReadMode, Removed, Status } from "../node/Node.js"
-import type { StorageError } from "../service/Storage.js"
+import type { Unavailable } from "../cache/CacheError.ts"
+import type { WriteError } from "../cache/CacheService.ts"
+import type { ReadMode, Removed, Status } from "../node/Node.ts"
+import type { StorageError } from "../service/Storage.ts"
 
 /**
  * Requests to the state machine `Name` require this service. `StateMachine.layer` provides it in

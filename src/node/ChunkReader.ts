@@ -3,12 +3,12 @@
  * a busy node each read takes a whole turn of the event loop.
  */
 import { Effect } from "effect"
-import type { SendChunk } from "../raft/Action.js"
-import type { ChunkNotSent, NodeId } from "../raft/Event.js"
-import type { SnapshotChunk } from "../raft/Message.js"
-import type { Snapshot } from "../raft/snapshots/Snapshot.js"
-import type { State } from "../raft/State.js"
-import type { Storage } from "../service/Storage.js"
+import type { SendChunk } from "../raft/Action.ts"
+import type { ChunkNotSent, NodeId } from "../raft/Event.ts"
+import type { SnapshotChunk } from "../raft/Message.ts"
+import type { Snapshot } from "../raft/snapshots/Snapshot.ts"
+import type { State } from "../raft/State.ts"
+import type { Storage } from "../service/Storage.ts"
 
 /** The most that one read takes. Its checksums are computed without a pause. */
 const RUN_BYTES = 4 * 1024 * 1024

@@ -2,8 +2,8 @@
  * The interface through which the parts of a node's loop (Loop.ts) reach the Raft core and the
  * peers.
  */
-import type { Event, NodeId, Ref } from "../raft/Event.js"
-import type { OperatorMessage } from "../wire/PeerMessage.js"
+import type { Event, NodeId, Ref } from "../raft/Event.ts"
+import type { OperatorMessage } from "../wire/PeerMessage.ts"
 
 export interface CorePort {
   /** Passes an event to the Raft core and carries out the resulting actions. */

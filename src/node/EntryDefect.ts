@@ -1,6 +1,6 @@
 /** A defect in applying an entry. Each replica may meet it, and again at each start. */
 import { Predicate } from "effect"
-import type { Index } from "../raft/EntryId.js"
+import type { Index } from "../raft/EntryId.ts"
 
 export class EntryDefect extends Error {
   override readonly name = "EntryDefect"

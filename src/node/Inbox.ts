@@ -4,8 +4,8 @@
  * the fibers. A task is used because it is faster than waking a fiber.
  */
 import { Effect, type Scheduler } from "effect"
-import * as Tasks from "../service/Tasks.js"
-import type { Input } from "./Input.js"
+import * as Tasks from "../service/Tasks.ts"
+import type { Input } from "./Input.ts"
 
 /** Scheduler priority of the task that processes inputs: Effect's default, as for fibers. */
 const PRIORITY = 0

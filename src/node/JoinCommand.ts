@@ -3,7 +3,7 @@
  * replaces the words in capitals: `REDIS-PORT` is the port on which a member serves Redis clients,
  * and `PEER-PORT` the port on which the other nodes reach the new one.
  */
-import type { NodeId } from "../raft/Event.js"
+import type { NodeId } from "../raft/Event.ts"
 
 const text = (id: string, more: string): string =>
   `raftcache --id ${id} --join HOST:REDIS-PORT --listen HOST:PEER-PORT${more} --data EMPTY`

@@ -3,15 +3,15 @@
  * cannot be read and is not applied yet, the node stops.
  */
 import { Effect, Queue } from "effect"
-import type { ReadEntries } from "../raft/Action.js"
-import type { Entry } from "../raft/Entry.js"
-import type { Index } from "../raft/EntryId.js"
-import type { Log } from "../raft/Log.js"
-import * as LogTail from "../raft/LogTail.js"
-import type { Storage } from "../service/Storage.js"
-import { StorageError } from "../service/Storage.js"
-import type { Input } from "./Input.js"
-import * as JoinCommand from "./JoinCommand.js"
+import type { ReadEntries } from "../raft/Action.ts"
+import type { Entry } from "../raft/Entry.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type { Log } from "../raft/Log.ts"
+import * as LogTail from "../raft/LogTail.ts"
+import type { Storage } from "../service/Storage.ts"
+import { StorageError } from "../service/Storage.ts"
+import type { Input } from "./Input.ts"
+import * as JoinCommand from "./JoinCommand.ts"
 
 /**
  * Returns an entry of the log to a caller that goes through them in order. Undefined if the entry

@@ -1,8 +1,8 @@
 /** Builds the membership part of a node's status from the state of its Raft core. */
-import * as Configurations from "../raft/Configuration.js"
-import type { NodeId } from "../raft/Event.js"
-import type { State } from "../raft/State.js"
-import type { Membership, MemberStatus } from "./Node.js"
+import * as Configurations from "../raft/Configuration.ts"
+import type { NodeId } from "../raft/Event.ts"
+import type { State } from "../raft/State.ts"
+import type { Membership, MemberStatus } from "./Node.ts"
 
 export const make = (state: State): Membership => {
   const { configuration } = state

@@ -3,9 +3,9 @@
  * that the node does depends on these numbers.
  */
 import type { Clock } from "effect"
-import { Histogram } from "../base/Histogram.js"
-import type { WorkerResult } from "./SnapshotWorker.js"
-import * as Ticker from "./Ticker.js"
+import { Histogram } from "../base/Histogram.ts"
+import type { WorkerResult } from "./SnapshotWorker.ts"
+import * as Ticker from "./Ticker.ts"
 
 export class Meters {
   /** How often this node has learned of a leader of a new term, itself included. */

@@ -1,9 +1,9 @@
 /** Turns the reports of the network into inputs of the node. */
 import type { Clock } from "effect"
-import type { NodeId } from "../raft/Event.js"
-import { monotonicMillis } from "../service/MonotonicTime.js"
-import type { Receiver } from "../service/Network.js"
-import type { Input } from "./Input.js"
+import type { NodeId } from "../raft/Event.ts"
+import { monotonicMillis } from "../service/MonotonicTime.ts"
+import type { Receiver } from "../service/Network.ts"
+import type { Input } from "./Input.ts"
 
 /**
  * Maximum number of inputs per heartbeat interval that the parts of a peer's payloads cause. Each

@@ -1,11 +1,11 @@
 /** Logs the events of a node for operators, such as elections and changes of the members. */
 import { Effect, type LogLevel } from "effect"
-import type { TransferFailure } from "../raft/Action.js"
-import type { Configuration } from "../raft/Configuration.js"
-import * as Configurations from "../raft/Configuration.js"
-import type { State } from "../raft/State.js"
-import type { NodeObservation } from "./Input.js"
-import * as JoinCommand from "./JoinCommand.js"
+import type { TransferFailure } from "../raft/Action.ts"
+import type { Configuration } from "../raft/Configuration.ts"
+import * as Configurations from "../raft/Configuration.ts"
+import type { State } from "../raft/State.ts"
+import type { NodeObservation } from "./Input.ts"
+import * as JoinCommand from "./JoinCommand.ts"
 
 type Line = readonly [LogLevel.Severity, string]
 

@@ -2,10 +2,10 @@
  * Collects the messages that a node produces for one batch of inputs (Loop.ts), and then sends each
  * peer a single payload, unless they are long.
  */
-import type { Pieces } from "../base/bytes/Pieces.js"
-import type { NodeId } from "../raft/Event.js"
-import type { Network } from "../service/Network.js"
-import * as PeerMessage from "../wire/PeerMessage.js"
+import type { Pieces } from "../base/bytes/Pieces.ts"
+import type { NodeId } from "../raft/Event.ts"
+import type { Network } from "../service/Network.ts"
+import * as PeerMessage from "../wire/PeerMessage.ts"
 
 export class Outbox {
   readonly #network: Network["Service"]

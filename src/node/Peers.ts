@@ -4,13 +4,13 @@
  * their removal. Committed configurations are also reported to log/KnownPeers.ts, which decides
  * whether the id of a removed node may be used again.
  */
-import type { Configuration } from "../raft/Configuration.js"
-import * as Configurations from "../raft/Configuration.js"
-import type { Index } from "../raft/EntryId.js"
-import type { NodeId } from "../raft/Event.js"
-import { BULK_BYTES } from "../raft/Limits.js"
-import type { State } from "../raft/State.js"
-import type { Addresses, Network } from "../service/Network.js"
+import type { Configuration } from "../raft/Configuration.ts"
+import * as Configurations from "../raft/Configuration.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type { NodeId } from "../raft/Event.ts"
+import { BULK_BYTES } from "../raft/Limits.ts"
+import type { State } from "../raft/State.ts"
+import type { Addresses, Network } from "../service/Network.ts"
 
 export class Peers {
   readonly #network: Pick<Network["Service"], "disconnect" | "setPeers">

@@ -1,12 +1,12 @@
 /** Applies a log without a cluster. All its entries count as committed. */
 import { Clock, Effect } from "effect"
-import type { Entry } from "../raft/Entry.js"
-import type { Index } from "../raft/EntryId.js"
-import type { Trials } from "../service/StateMachine.js"
-import type { Storage, StorageError } from "../service/Storage.js"
-import type { Applier } from "./Applier.js"
-import * as Ticker from "./Ticker.js"
-import { Verdicts } from "./Verdicts.js"
+import type { Entry } from "../raft/Entry.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type { Trials } from "../service/StateMachine.ts"
+import type { Storage, StorageError } from "../service/Storage.ts"
+import type { Applier } from "./Applier.ts"
+import * as Ticker from "./Ticker.ts"
+import { Verdicts } from "./Verdicts.ts"
 
 export interface Parts extends Pick<Storage["Service"], "readEntries"> {
   readonly applier: Applier

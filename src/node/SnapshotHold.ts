@@ -2,12 +2,12 @@
  * After a drop of the state, such as by FLUSHALL, automatic snapshots wait. Until one covers the
  * drop, `recover --before` can take it back.
  */
-import type { SnapshotHold } from "../raft/Event.js"
-import type { Limits } from "../raft/Limits.js"
-import { LOG_SHARE } from "../raft/Limits.js"
-import type { Drop } from "../service/StateMachine.js"
-import { WORK_BYTES_PER_MICRO } from "./ApplySteps.js"
-import * as Ticker from "./Ticker.js"
+import type { SnapshotHold } from "../raft/Event.ts"
+import type { Limits } from "../raft/Limits.ts"
+import { LOG_SHARE } from "../raft/Limits.ts"
+import type { Drop } from "../service/StateMachine.ts"
+import { WORK_BYTES_PER_MICRO } from "./ApplySteps.ts"
+import * as Ticker from "./Ticker.ts"
 
 export const HOLD_MILLIS = 10 * 60_000
 

@@ -4,8 +4,8 @@
  * That gives the snapshot the processor, and slows down the clients that wait for their writes.
  * A digest (checks/Digester.ts) has such a view, too, and is paced in the same way.
  */
-import type { Config } from "../raft/State.js"
-import type { StateMachine } from "../service/StateMachine.js"
+import type { Config } from "../raft/State.ts"
+import type { StateMachine } from "../service/StateMachine.ts"
 
 /** Replaced values may take this fraction of the state, and at least as much as the log's tail. */
 const FREE_FRACTION = 1 / 16

@@ -1,5 +1,5 @@
 /** The timeouts of a node, in a file of their own so that its options load without the node. */
-import { REQUEST_TIMEOUT_MILLIS } from "../service/RequestRules.js"
+import { REQUEST_TIMEOUT_MILLIS } from "../service/RequestRules.ts"
 
 export const defaults = {
   electionTimeoutMillis: 300,

@@ -2,11 +2,11 @@
  * Finds the verdict of a trial (service/StateMachine.ts) by looking ahead in the log. The entries
  * between the trial and its verdict wait, so each of them is read once, for all of their trials.
  */
-import type { Entry } from "../raft/Entry.js"
-import type { Index } from "../raft/EntryId.js"
-import type { Log } from "../raft/Log.js"
-import type { Trial, Trials } from "../service/StateMachine.js"
-import * as Proposal from "../wire/Proposal.js"
+import type { Entry } from "../raft/Entry.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type { Log } from "../raft/Log.ts"
+import type { Trial, Trials } from "../service/StateMachine.ts"
+import * as Proposal from "../wire/Proposal.ts"
 
 interface Found {
   readonly index: Index

@@ -3,17 +3,17 @@
  * libraries (StandardSchema.ts).
  */
 import { Option } from "effect"
-import * as Forms from "../cache/CallOptions.js"
-import type * as Effects from "../cache/Collection.js"
-import * as Collections from "../cache/CollectionCalls.js"
-import type * as Calls from "./Calls.js"
-import { optionals, orThrow } from "./Calls.js"
-import * as FastPaths from "./FastPaths.js"
-import { call } from "./FastPaths.js"
-import type { Collection, CollectionOptions, RaftCache } from "./PromiseCache.js"
-import type { Schema } from "./Requests.js"
-import * as StandardSchema from "./StandardSchema.js"
-import * as Transactions from "./Transactions.js"
+import * as Forms from "../cache/CallOptions.ts"
+import type * as Effects from "../cache/Collection.ts"
+import * as Collections from "../cache/CollectionCalls.ts"
+import type * as Calls from "./Calls.ts"
+import { optionals, orThrow } from "./Calls.ts"
+import * as FastPaths from "./FastPaths.ts"
+import { call } from "./FastPaths.ts"
+import type { Collection, CollectionOptions, RaftCache } from "./PromiseCache.ts"
+import type { Schema } from "./Requests.ts"
+import * as StandardSchema from "./StandardSchema.ts"
+import * as Transactions from "./Transactions.ts"
 
 const inside = <A>(collection: Effects.Collection<A>): Collection<A>["in"] => (tx) => {
   const own = collection.in(Transactions.ofPromised(tx))

@@ -1,7 +1,7 @@
 /**
  * A schema for applications that store JSON data without validating them.
  */
-import type { Schema } from "./Requests.js"
+import type { Schema } from "./Requests.ts"
 
 /** @internal StandardSchema.ts recognizes it. */
 export const UNCHECKED: Schema<never>["~standard"] = Object.freeze({

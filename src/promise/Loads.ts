@@ -1,10 +1,10 @@
 /** Calls the functions `load` and `loadMany` of a loading cache with promises. */
 import { Exit, Result } from "effect"
-import type { Call, Values } from "../access/loading/Ports.js"
-import type * as Loading from "../api/Loading.js"
-import type { Settings } from "../cache/cached/Settings.js"
-import * as AsyncContext from "../live/AsyncContext.js"
-import type { CachedOptions, LoadContext } from "./Cached.js"
+import type { Call, Values } from "../access/loading/Ports.ts"
+import type * as Loading from "../api/Loading.ts"
+import type { Settings } from "../cache/cached/Settings.ts"
+import * as AsyncContext from "../live/AsyncContext.ts"
+import type { CachedOptions, LoadContext } from "./Cached.ts"
 
 const running = new AsyncContext.AsyncLocalStorage<Loading.Load>()
 

@@ -1,8 +1,8 @@
 /**
  * What the requests of `raftcache/promise` take and return.
  */
-import type { ReadMode } from "../api/Data.js"
-import type * as Options from "../api/Options.js"
+import type { ReadMode } from "../api/Data.ts"
+import type * as Options from "../api/Options.ts"
 
 export type {
   CompareAndSet,
@@ -14,7 +14,7 @@ export type {
   Shapes,
   Value,
   Word
-} from "../api/Data.js"
+} from "../api/Data.ts"
 
 type Unit = "milli" | "second" | "minute" | "hour" | "day" | "week"
 

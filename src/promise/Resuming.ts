@@ -1,12 +1,12 @@
 /** A subscription that goes on after it has missed messages (`SubscribeOptions.onGap`). */
 import { Effect, Exit, Schedule, Scope, Stream } from "effect"
-import type { Alarms } from "../access/loading/Alarms.js"
-import * as Wakeups from "../access/Wakeups.js"
-import type { Unavailable } from "../cache/CacheError.js"
-import type { RaftCache } from "../cache/CacheService.js"
-import * as FailFast from "../cache/FailFast.js"
-import type { Channel } from "../cache/Messages.js"
-import * as Requests from "../cache/Requests.js"
+import type { Alarms } from "../access/loading/Alarms.ts"
+import * as Wakeups from "../access/Wakeups.ts"
+import type { Unavailable } from "../cache/CacheError.ts"
+import type { RaftCache } from "../cache/CacheService.ts"
+import * as FailFast from "../cache/FailFast.ts"
+import type { Channel } from "../cache/Messages.ts"
+import * as Requests from "../cache/Requests.ts"
 
 /** Precedes each attempt, because a node may refuse at once. */
 const PAUSE_MILLIS = 100

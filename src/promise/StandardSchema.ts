@@ -1,8 +1,8 @@
 /** Converts the schemas of other libraries (https://standardschema.dev) to those of the cache. */
 import { Result } from "effect"
-import * as StoredJson from "../cache/StoredJson.js"
-import { UNCHECKED } from "./Json.js"
-import type { Schema as Standard } from "./Requests.js"
+import * as StoredJson from "../cache/StoredJson.ts"
+import { UNCHECKED } from "./Json.ts"
+import type { Schema as Standard } from "./Requests.ts"
 
 interface Validated<A> {
   readonly value: A

@@ -3,11 +3,11 @@
  * returns its result, or throws an error to cancel the transaction.
  */
 import { Duration, Option, Result } from "effect"
-import * as Forms from "../cache/CallOptions.js"
-import type * as Transactions from "../cache/Transaction.js"
-import * as Transaction from "../cache/Transaction.js"
-import type { Calls } from "./Calls.js"
-import type { RaftCache, Transaction as Promised } from "./PromiseCache.js"
+import * as Forms from "../cache/CallOptions.ts"
+import type * as Transactions from "../cache/Transaction.ts"
+import * as Transaction from "../cache/Transaction.ts"
+import type { Calls } from "./Calls.ts"
+import type { RaftCache, Transaction as Promised } from "./PromiseCache.ts"
 
 /**
  * For each transaction object that an application was given: the Effect transaction behind it

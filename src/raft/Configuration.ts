@@ -10,9 +10,9 @@
  * The configuration also contains the settings that all members share: the feature level
  * (FeatureLevel.ts), and how often logs are synced (`SyncMode`).
  */
-import type { Index } from "./EntryId.js"
-import type { NodeId } from "./Event.js"
-import * as FeatureLevel from "./FeatureLevel.js"
+import type { Index } from "./EntryId.ts"
+import type { NodeId } from "./Event.ts"
+import * as FeatureLevel from "./FeatureLevel.ts"
 
 /**
  * The members of the cluster and the settings that they share. A configuration applies from its log

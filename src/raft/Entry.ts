@@ -4,9 +4,9 @@
  * earlier terms (thesis 3.6.2, 6.4). A `Configuration` sets the members of the cluster and takes
  * effect when it is appended (thesis 4.1).
  */
-import type { Configuration } from "./Configuration.js"
-import * as Configurations from "./Configuration.js"
-import type { Index, Term } from "./EntryId.js"
+import type { Configuration } from "./Configuration.ts"
+import * as Configurations from "./Configuration.ts"
+import type { Index, Term } from "./EntryId.ts"
 
 interface Position {
   readonly term: Term

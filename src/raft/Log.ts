@@ -7,12 +7,12 @@
  *
  * Invariant: from one entry to the next, the index grows by 1 and the term never decreases.
  */
-import type { Entry } from "./Entry.js"
-import * as Entries from "./Entry.js"
-import type { EntryId, Index, Term } from "./EntryId.js"
-import * as EntryIds from "./EntryId.js"
-import { LogPage, PAGE_ENTRIES } from "./LogPage.js"
-import * as Outline from "./Outline.js"
+import type { Entry } from "./Entry.ts"
+import * as Entries from "./Entry.ts"
+import type { EntryId, Index, Term } from "./EntryId.ts"
+import * as EntryIds from "./EntryId.ts"
+import { LogPage, PAGE_ENTRIES } from "./LogPage.ts"
+import * as Outline from "./Outline.ts"
 
 /**
  * One immutable version of the log. Several versions share the pages of entries (LogPage.ts). The

@@ -7,9 +7,9 @@
  * knows how many entries it may read. The bytes of an entry that was read are a view of the buffer,
  * and never change.
  */
-import type { Entry, Membership } from "./Entry.js"
-import * as Entries from "./Entry.js"
-import type { Index, Term } from "./EntryId.js"
+import type { Entry, Membership } from "./Entry.ts"
+import * as Entries from "./Entry.ts"
+import type { Index, Term } from "./EntryId.ts"
 
 export const PAGE_ENTRIES = 1024
 

@@ -6,13 +6,13 @@
  * The log may change during a read. But term and index identify an entry (thesis 3.5), so what was
  * read is valid exactly if the log has these.
  */
-import type { Entry } from "./Entry.js"
-import * as Entries from "./Entry.js"
-import type { Index } from "./EntryId.js"
-import type { EntriesNotRead, EntriesRead, NodeId } from "./Event.js"
-import * as Log from "./Log.js"
-import * as Window from "./replication/Window.js"
-import type { Draft, Step } from "./Step.js"
+import type { Entry } from "./Entry.ts"
+import * as Entries from "./Entry.ts"
+import type { Index } from "./EntryId.ts"
+import type { EntriesNotRead, EntriesRead, NodeId } from "./Event.ts"
+import * as Log from "./Log.ts"
+import * as Window from "./replication/Window.ts"
+import type { Draft, Step } from "./Step.ts"
 
 /** One read for a follower takes this part of the largest window that it can have. */
 const READ_FRACTION = 1 / 4

@@ -3,9 +3,9 @@
  * only its own fields. `term` is the sender's current term. A `PreVoteRequest` has a separate field
  * for the term it asks about, because the sender has not entered that term.
  */
-import type { Entry } from "./Entry.js"
-import type { EntryId, Index, Term } from "./EntryId.js"
-import type { Snapshot } from "./snapshots/Snapshot.js"
+import type { Entry } from "./Entry.ts"
+import type { EntryId, Index, Term } from "./EntryId.ts"
+import type { Snapshot } from "./snapshots/Snapshot.ts"
 
 /**
  * Asks whether the receiver would vote for the sender in `campaignTerm`. Changes neither the term

@@ -2,8 +2,8 @@
  * What a log knows about the entries that are only on disk (LogTail.ts): their terms, their
  * configurations and their approximate sizes. It takes one small object for a mebibyte of entries.
  */
-import type { Membership } from "./Entry.js"
-import type { Index, Term } from "./EntryId.js"
+import type { Membership } from "./Entry.ts"
+import type { Index, Term } from "./EntryId.ts"
 
 /** A span takes no more entries when it has this size. */
 const SPAN_BYTES = 1 << 20

@@ -4,10 +4,10 @@
  * requested. `Raft.step` ignores such a report, and so hides the shell's bug. A node therefore
  * checks each event first (Assertions.ts).
  */
-import type { EntryId as Id } from "./EntryId.js"
-import * as EntryId from "./EntryId.js"
-import type { Event } from "./Event.js"
-import type { State } from "./State.js"
+import type { EntryId as Id } from "./EntryId.ts"
+import * as EntryId from "./EntryId.ts"
+import type { Event } from "./Event.ts"
+import type { State } from "./State.ts"
 
 /**
  * Describes how the event breaks the contract; undefined if it does not. Late and repeated reports

@@ -3,10 +3,10 @@
  * network. These checks reject messages that a faulty or foreign sender has created, so that the
  * rest of the core can rely on what a message contains.
  */
-import type { Configuration } from "./Configuration.js"
-import type { Entry } from "./Entry.js"
-import type { EntryId, Term } from "./EntryId.js"
-import type { NodeId } from "./Event.js"
+import type { Configuration } from "./Configuration.ts"
+import type { Entry } from "./Entry.ts"
+import type { EntryId, Term } from "./EntryId.ts"
+import type { NodeId } from "./Event.ts"
 import type {
   Append,
   Message,
@@ -14,8 +14,8 @@ import type {
   PreVoteResponse,
   SnapshotChunk,
   VoteResponse
-} from "./Message.js"
-import type { Snapshot } from "./snapshots/Snapshot.js"
+} from "./Message.ts"
+import type { Snapshot } from "./snapshots/Snapshot.ts"
 
 const isCount = (value: unknown): value is number =>
   typeof value === "number" && Number.isSafeInteger(value) && value >= 0

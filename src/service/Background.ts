@@ -5,7 +5,7 @@
  * node. Schedulers that ignore priorities treat a background fiber like any other.
  */
 import { Effect } from "effect"
-import * as Tasks from "./Tasks.js"
+import * as Tasks from "./Tasks.ts"
 
 /**
  * Priority of background work. Effect's default priority is 0, and tasks with a greater number run

@@ -3,7 +3,7 @@
  * `n1=10.0.0.1:7101,n2=10.0.0.2:7101,n3=[::1]:7101`.
  */
 import { Result } from "effect"
-import type { NewMember, NodeId } from "../raft/Event.js"
+import type { NewMember, NodeId } from "../raft/Event.ts"
 
 /** A member of the cluster, and the address at which the other members connect to it. */
 export interface Member {

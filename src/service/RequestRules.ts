@@ -1,6 +1,6 @@
 /** What holds for a request both at a node (node/Node.ts) and in a client. */
-import type { ReadMode } from "../api/Data.js"
-import * as MemoryShares from "../base/MemoryShares.js"
+import type { ReadMode } from "../api/Data.ts"
+import * as MemoryShares from "../base/MemoryShares.ts"
 
 export const readModes: ReadonlyArray<ReadMode> = ["linearizable", "lease", "local", "stale"]
 

@@ -1,6 +1,6 @@
 /** Effect's `Random` with a seed, as a service: `Random.withSeed` only wraps an effect. */
 import type { Random } from "effect"
-import * as PseudoRandom from "../base/PseudoRandom.js"
+import * as PseudoRandom from "../base/PseudoRandom.ts"
 
 /** `draw` gives the bits, up to 32 at a time. */
 export const fromDraw = (draw: PseudoRandom.Draw): Random.Random => {

@@ -6,9 +6,9 @@
  *
  * Commands, queries and answers are bytes, and are compared byte by byte.
  */
-import type { NodeStore } from "../access/node/LocalStore.js"
-import type { StepsTo } from "../base/Steps.js"
-import type { Settings } from "../kv/store/MemoryPolicy.js"
+import type { NodeStore } from "../access/node/LocalStore.ts"
+import type { StepsTo } from "../base/Steps.ts"
+import type { Settings } from "../kv/store/MemoryPolicy.ts"
 import type {
   Chore,
   Comparable,
@@ -17,8 +17,8 @@ import type {
   Shedding,
   Trials,
   Urgency
-} from "../service/StateMachine.js"
-import type { Mark } from "./engine/Marks.js"
+} from "../service/StateMachine.ts"
+import type { Mark } from "./engine/Marks.ts"
 
 /** The manual shows the type by this name. */
 interface Store extends NodeStore {}

@@ -2,14 +2,14 @@
  * Runs the simulator in a test, once for each seed. Throws an error with all details if a run
  * violates an invariant.
  */
-import * as OptionNames from "../api/OptionNames.js"
-import type { Application } from "./Application.js"
-import type { Scenario } from "./faults/Scenario.js"
-import * as Replay from "./report/Replay.js"
-import type { Report } from "./report/Report.js"
-import * as Shrink from "./report/Shrink.js"
-import * as Story from "./report/Story.js"
-import * as Simulation from "./Simulation.js"
+import * as OptionNames from "../api/OptionNames.ts"
+import type { Application } from "./Application.ts"
+import type { Scenario } from "./faults/Scenario.ts"
+import * as Replay from "./report/Replay.ts"
+import type { Report } from "./report/Report.ts"
+import * as Shrink from "./report/Shrink.ts"
+import * as Story from "./report/Story.ts"
+import * as Simulation from "./Simulation.ts"
 
 /** What to run. */
 export interface Options {

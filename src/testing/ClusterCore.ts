@@ -3,21 +3,21 @@
  * share it, and add the processes of the application: as fibers (effect/), or as ordinary
  * asynchronous code (promise/).
  */
-import type { Node } from "../node/Node.js"
-import { SimClientNetwork } from "../sim/clients/SimClientNetwork.js"
-import type { Hooks } from "../sim/cluster/Host.js"
-import { Host } from "../sim/cluster/Host.js"
-import * as NextEvent from "../sim/cluster/NextEvent.js"
-import * as Chooser from "../sim/engine/Chooser.js"
-import type { Range } from "../sim/engine/Recorder.js"
-import { World } from "../sim/engine/World.js"
-import { range } from "../sim/faults/SwarmFamily.js"
-import { SimNetwork } from "../sim/network/SimNetwork.js"
-import { Oracles } from "../sim/oracles/Oracles.js"
-import { ClusterFaults } from "./ClusterFaults.js"
-import * as RecordedNode from "./RecordedNode.js"
-import type { Replicas } from "./Replicas.js"
-import * as TestScenario from "./TestScenario.js"
+import type { Node } from "../node/Node.ts"
+import { SimClientNetwork } from "../sim/clients/SimClientNetwork.ts"
+import type { Hooks } from "../sim/cluster/Host.ts"
+import { Host } from "../sim/cluster/Host.ts"
+import * as NextEvent from "../sim/cluster/NextEvent.ts"
+import * as Chooser from "../sim/engine/Chooser.ts"
+import type { Range } from "../sim/engine/Recorder.ts"
+import { World } from "../sim/engine/World.ts"
+import { range } from "../sim/faults/SwarmFamily.ts"
+import { SimNetwork } from "../sim/network/SimNetwork.ts"
+import { Oracles } from "../sim/oracles/Oracles.ts"
+import { ClusterFaults } from "./ClusterFaults.ts"
+import * as RecordedNode from "./RecordedNode.ts"
+import type { Replicas } from "./Replicas.ts"
+import * as TestScenario from "./TestScenario.ts"
 
 export interface Options extends TestScenario.Options {
   readonly replicas: Replicas

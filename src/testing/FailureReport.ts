@@ -5,12 +5,12 @@
 import { isAbsolute, relative } from "node:path"
 import { fileURLToPath } from "node:url"
 import { stripVTControlCharacters } from "node:util"
-import * as ShellCommand from "../live/ShellCommand.js"
-import type { TraceEvent } from "../sim/engine/Trace.js"
-import { COLUMNS_LIMIT } from "../sim/report/Story.js"
-import * as StoryEvents from "../sim/report/StoryEvents.js"
-import { captureCallers, programLine } from "./RealWaits.js"
-import { reducedSeed, SEED_VARIABLE } from "./TestOptions.js"
+import * as ShellCommand from "../live/ShellCommand.ts"
+import type { TraceEvent } from "../sim/engine/Trace.ts"
+import { COLUMNS_LIMIT } from "../sim/report/Story.ts"
+import * as StoryEvents from "../sim/report/StoryEvents.ts"
+import { captureCallers, programLine } from "./RealWaits.ts"
+import { reducedSeed, SEED_VARIABLE } from "./TestOptions.ts"
 
 /** Maximum number of events in the report of a failed test. */
 export const EVENTS_LIMIT = 30

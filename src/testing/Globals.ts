@@ -6,7 +6,7 @@
 import type { Clock } from "effect"
 import crypto from "node:crypto"
 import { syncBuiltinESMExports } from "node:module"
-import * as Random from "../raft/Random.js"
+import * as Random from "../raft/Random.ts"
 
 export type AnyFunction = (this: unknown, ...given: Array<unknown>) => unknown
 

@@ -4,14 +4,14 @@
  * state.
  */
 import { Inspectable, Result } from "effect"
-import type { Rules } from "../machine/Definition.js"
-import * as LogCommand from "../machine/LogCommand.js"
-import type { Outcome } from "../machine/Replica.js"
-import { Replica } from "../machine/Replica.js"
-import { StorageError } from "../service/Storage.js"
-import type { Application, Draw, Invariant, Machine } from "../sim/Application.js"
-import { nodeId } from "../sim/faults/Scenario.js"
-import * as PurityCheck from "./PurityCheck.js"
+import type { Rules } from "../machine/Definition.ts"
+import * as LogCommand from "../machine/LogCommand.ts"
+import type { Outcome } from "../machine/Replica.ts"
+import { Replica } from "../machine/Replica.ts"
+import { StorageError } from "../service/Storage.ts"
+import type { Application, Draw, Invariant, Machine } from "../sim/Application.ts"
+import { nodeId } from "../sim/faults/Scenario.ts"
+import * as PurityCheck from "./PurityCheck.ts"
 
 export interface Options<State, Command> {
   readonly invariants: { readonly [name: string]: (state: State) => boolean }

@@ -3,14 +3,14 @@
  * cache. With each command, the rules for state machines are checked (MachineApplication.ts).
  */
 import { Context, Effect } from "effect"
-import type { Rules } from "../machine/Definition.js"
-import * as MachineService from "../machine/MachineService.js"
-import type { Replica } from "../machine/Replica.js"
-import { tagOf } from "../machine/Replicated.js"
-import type { Machine } from "../sim/Application.js"
-import * as MachineApplication from "./MachineApplication.js"
-import type { Replicas } from "./Replicas.js"
-import { SETTINGS } from "./Replicas.js"
+import type { Rules } from "../machine/Definition.ts"
+import * as MachineService from "../machine/MachineService.ts"
+import type { Replica } from "../machine/Replica.ts"
+import { tagOf } from "../machine/Replicated.ts"
+import type { Machine } from "../sim/Application.ts"
+import * as MachineApplication from "./MachineApplication.ts"
+import type { Replicas } from "./Replicas.ts"
+import { SETTINGS } from "./Replicas.ts"
 
 /** Has the `Parts` of machine/BorrowedMachine.ts, for another copy of this package. */
 export class Lendable extends Context.Service<Lendable, object>()("raftcache/Lendable") {}

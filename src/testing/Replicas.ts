@@ -4,15 +4,15 @@
  */
 import type { Context, Scope } from "effect"
 import { Effect, Layer } from "effect"
-import * as LocalStore from "../access/node/LocalStore.js"
-import * as NodeService from "../cache/node/NodeService.js"
-import type { Settings } from "../cache/Requests.js"
-import * as CacheMachine from "../kv/Machine.js"
-import * as Monitor from "../live/metrics/Monitor.js"
-import type { Node } from "../node/Node.js"
-import type { Application, Machine } from "../sim/Application.js"
-import * as CacheApplication from "../sim/cache/CacheApplication.js"
-import { REQUEST_TIMEOUT_MILLIS } from "./TestScenario.js"
+import * as LocalStore from "../access/node/LocalStore.ts"
+import * as NodeService from "../cache/node/NodeService.ts"
+import type { Settings } from "../cache/Requests.ts"
+import * as CacheMachine from "../kv/Machine.ts"
+import * as Monitor from "../live/metrics/Monitor.ts"
+import type { Node } from "../node/Node.ts"
+import type { Application, Machine } from "../sim/Application.ts"
+import * as CacheApplication from "../sim/cache/CacheApplication.ts"
+import { REQUEST_TIMEOUT_MILLIS } from "./TestScenario.ts"
 
 export interface Replicas {
   /** The name of the application's state machine; undefined for the cache. */

@@ -1,6 +1,6 @@
 /** Checks the options that the tests of all entry points have. A wrong one throws a RangeError. */
-import * as OptionNames from "../api/OptionNames.js"
-import { MEMBERS_LIMIT } from "../service/Members.js"
+import * as OptionNames from "../api/OptionNames.ts"
+import { MEMBERS_LIMIT } from "../service/Members.ts"
 
 /** The environment variable that sets the seed of all tests that do not set their own. */
 export const SEED_VARIABLE = "RAFTCACHE_SEED"

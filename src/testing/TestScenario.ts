@@ -3,12 +3,12 @@
  * and good disks. With the option `faults`, the network also loses, repeats and reorders messages,
  * disks stall now and then, and clocks are a little wrong. The seed decides how much.
  */
-import type { Fault } from "../api/Faults.js"
-import * as MemoryShares from "../base/MemoryShares.js"
-import { defaults } from "../node/Timeouts.js"
-import { nodeLimits } from "../raft/Limits.js"
-import * as Dice from "../sim/engine/Dice.js"
-import type { ClockConditions, NetworkConditions, Scenario } from "../sim/faults/Scenario.js"
+import type { Fault } from "../api/Faults.ts"
+import * as MemoryShares from "../base/MemoryShares.ts"
+import { defaults } from "../node/Timeouts.ts"
+import { nodeLimits } from "../raft/Limits.ts"
+import * as Dice from "../sim/engine/Dice.ts"
+import type { ClockConditions, NetworkConditions, Scenario } from "../sim/faults/Scenario.ts"
 
 export interface Options {
   readonly seed: number

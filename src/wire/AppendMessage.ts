@@ -3,12 +3,12 @@
  * `AppendRejected` from a follower. An entry's index is not written, because the entries directly
  * follow `prev`.
  */
-import * as Entry from "../raft/Entry.js"
-import type { Index } from "../raft/EntryId.js"
-import type { Append, AppendAccepted, AppendRejected } from "../raft/Message.js"
-import * as Bytes from "./Bytes.js"
-import * as ConfigurationRecord from "./ConfigurationRecord.js"
-import * as SnapshotRecord from "./SnapshotRecord.js"
+import * as Entry from "../raft/Entry.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type { Append, AppendAccepted, AppendRejected } from "../raft/Message.ts"
+import * as Bytes from "./Bytes.ts"
+import * as ConfigurationRecord from "./ConfigurationRecord.ts"
+import * as SnapshotRecord from "./SnapshotRecord.ts"
 
 // The numbers of the kinds of entries in messages. Nodes of different versions exchange messages,
 // so a number never gets another meaning.

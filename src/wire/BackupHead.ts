@@ -4,10 +4,10 @@
  * Every later format keeps the marker and the version in the same place.
  */
 import { crc32 } from "node:zlib"
-import * as Latin1 from "../base/bytes/Latin1.js"
-import type { EntryId } from "../raft/EntryId.js"
-import * as Bytes from "./Bytes.js"
-import * as SnapshotRecord from "./SnapshotRecord.js"
+import * as Latin1 from "../base/bytes/Latin1.ts"
+import type { EntryId } from "../raft/EntryId.ts"
+import * as Bytes from "./Bytes.ts"
+import * as SnapshotRecord from "./SnapshotRecord.ts"
 
 export const FORMAT_VERSION = 1
 

@@ -1,9 +1,9 @@
 /** The messages by which nodes check each other (node/checks/Checkups.ts). */
-import * as Layout from "../base/bytes/Layout.js"
-import type { Index } from "../raft/EntryId.js"
-import type { NodeId } from "../raft/Event.js"
-import type { Reader, Writer } from "./Bytes.js"
-import { Malformed } from "./Bytes.js"
+import * as Layout from "../base/bytes/Layout.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type { NodeId } from "../raft/Event.ts"
+import type { Reader, Writer } from "./Bytes.ts"
+import { Malformed } from "./Bytes.ts"
 
 /** A node's part in the comparison at the entry `index`. */
 export interface Finding {

@@ -4,11 +4,11 @@
  * encoding begins with two optional settings: the feature level (a marker and a number), then the
  * sync mode `everysec` (only a marker). Without them, the encoding is that of the first release.
  */
-import type { Configuration } from "../raft/Configuration.js"
-import type { Index } from "../raft/EntryId.js"
-import * as FeatureLevel from "../raft/FeatureLevel.js"
-import type { Reader, Writer } from "./Bytes.js"
-import * as Bytes from "./Bytes.js"
+import type { Configuration } from "../raft/Configuration.ts"
+import type { Index } from "../raft/EntryId.ts"
+import * as FeatureLevel from "../raft/FeatureLevel.ts"
+import type { Reader, Writer } from "./Bytes.ts"
+import * as Bytes from "./Bytes.ts"
 
 /**
  * Each setting begins with one of these markers. The number of voters follows the settings. That

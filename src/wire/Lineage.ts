@@ -7,7 +7,7 @@
  * A process records its id durably before it connects to any peer. So no crash makes a folder look
  * like a copy.
  */
-import * as Bytes from "./Bytes.js"
+import * as Bytes from "./Bytes.ts"
 
 export interface Lineage {
   /** How often the folder has been opened, including by the last of `processes`. */

@@ -3,10 +3,10 @@
  * operator, and of the answer. The leader answers when it has committed or refused the change, or
  * has lost its leadership.
  */
-import type { MembershipChanged, MembershipRefusal } from "../raft/Action.js"
-import type { Index } from "../raft/EntryId.js"
-import type { NewMember } from "../raft/Event.js"
-import * as Bytes from "./Bytes.js"
+import type { MembershipChanged, MembershipRefusal } from "../raft/Action.ts"
+import type { Index } from "../raft/EntryId.ts"
+import type { NewMember } from "../raft/Event.ts"
+import * as Bytes from "./Bytes.ts"
 
 /**
  * Asks the leader to change the members. `id` is the sender's number for the request, which the

@@ -1,6 +1,6 @@
 /** Encoding of the messages about read leases (raft/reads/ReadLease.ts). */
-import type { ReadLeaseGranted, ReadLeaseRequest } from "../raft/Message.js"
-import type { Reader, Writer } from "./Bytes.js"
+import type { ReadLeaseGranted, ReadLeaseRequest } from "../raft/Message.ts"
+import type { Reader, Writer } from "./Bytes.ts"
 
 /** The fields that name a request. Its grant and its return repeat them. */
 type Request = Omit<ReadLeaseRequest, "_tag">

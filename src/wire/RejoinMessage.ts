@@ -2,9 +2,9 @@
  * Encoding of the messages between a leader and a node that may lack entries
  * (raft/election/Rejoining.ts).
  */
-import * as EntryIds from "../raft/EntryId.js"
-import type { RejoinRequest, RejoinResponse } from "../raft/Message.js"
-import type { Reader, Writer } from "./Bytes.js"
+import * as EntryIds from "../raft/EntryId.ts"
+import type { RejoinRequest, RejoinResponse } from "../raft/Message.ts"
+import type { Reader, Writer } from "./Bytes.ts"
 
 export const writeRequest = (writer: Writer, { last, process, term }: RejoinRequest): void => {
   writer.integer(term)

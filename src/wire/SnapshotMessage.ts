@@ -2,9 +2,9 @@
  * Encoding of the messages that stream a snapshot from the leader to a follower: chunks in one
  * direction, the follower's progress in the other.
  */
-import type { SnapshotChunk, SnapshotProgress } from "../raft/Message.js"
-import type * as Bytes from "./Bytes.js"
-import * as SnapshotRecord from "./SnapshotRecord.js"
+import type { SnapshotChunk, SnapshotProgress } from "../raft/Message.ts"
+import type * as Bytes from "./Bytes.ts"
+import * as SnapshotRecord from "./SnapshotRecord.ts"
 
 export const writeChunk = (writer: Bytes.Writer, message: SnapshotChunk): void => {
   writer.integer(message.term)

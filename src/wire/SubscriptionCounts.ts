@@ -2,8 +2,8 @@
  * Encoding of the numbers of clients that subscribe to each channel and pattern on a node. Nodes
  * send them to each other in notes (Note.ts).
  */
-import * as Latin1 from "../base/bytes/Latin1.js"
-import * as Bytes from "./Bytes.js"
+import * as Latin1 from "../base/bytes/Latin1.ts"
+import * as Bytes from "./Bytes.ts"
 
 /**
  * What `SUBSCRIBE`, `PSUBSCRIBE` and `SSUBSCRIBE` take: a channel, a pattern or a shard channel.

@@ -2,8 +2,8 @@
  * Encoding of `TransferRequest` and its response. A node sends the request to the leader when an
  * operator asks for a leadership transfer. The leader responds when the transfer has ended.
  */
-import type { TransferFailed, TransferFailure, Transferred } from "../raft/Action.js"
-import * as Bytes from "./Bytes.js"
+import type { TransferFailed, TransferFailure, Transferred } from "../raft/Action.ts"
+import * as Bytes from "./Bytes.ts"
 
 /**
  * Asks the leader to transfer leadership to `to`, or to a voter of its choice if `to` is undefined.

@@ -1,9 +1,9 @@
 import { expect, it, vi } from "vitest"
-import type { Unserved } from "../../src/access/Access.js"
-import { OwnWrites } from "../../src/access/OwnWrites.js"
-import * as PseudoRandom from "../../src/base/PseudoRandom.js"
-import { call } from "../../src/cache/Requests.js"
-import type { Key } from "../../src/contract/Key.js"
+import type { Unserved } from "../../src/access/Access.ts"
+import { OwnWrites } from "../../src/access/OwnWrites.ts"
+import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
+import { call } from "../../src/cache/Requests.ts"
+import type { Key } from "../../src/contract/Key.ts"
 
 const REFUSED: Unserved = { _tag: "Refused", reason: "NoLeader" }
 

@@ -2,8 +2,8 @@
 import { execFile } from "node:child_process"
 import { promisify } from "node:util"
 import { expect, it } from "vitest"
-import { serve } from "../entrances/Connected.js"
-import { freePorts } from "../process/Cluster.js"
+import { serve } from "../entrances/Connected.ts"
+import { freePorts } from "../process/Cluster.ts"
 
 /** `idle` waits without holding the process. If nothing else does, the process exits with 13. */
 const run = async (open: string, work: string) => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import * as Entries from "../../src/adapters/next/Entries.js"
+import * as Entries from "../../src/adapters/next/Entries.ts"
 
 const entry = {
   born: { epoch: "e", time: 7 },

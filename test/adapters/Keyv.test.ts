@@ -1,7 +1,7 @@
 /** The store for Keyv, called as Keyv calls it. test/libraries has the real one. */
 import { expect, it } from "vitest"
-import { KeyvStore } from "../../src/adapters/keyv/index.js"
-import { openMemory } from "../../src/promise/index.js"
+import { KeyvStore } from "../../src/adapters/keyv/index.ts"
+import { openMemory } from "../../src/promise/index.ts"
 
 it("a negative TTL leaves no key, also for a read that follows at once", async () => {
   await using cache = await openMemory()

@@ -1,8 +1,8 @@
 import { promiseHooks } from "node:v8"
 import { expect, it, onTestFinished, vi } from "vitest"
-import { Alarms } from "../../src/access/loading/Alarms.js"
-import { KeyvStore } from "../../src/adapters/keyv/index.js"
-import { openMemory } from "../../src/promise/index.js"
+import { Alarms } from "../../src/access/loading/Alarms.ts"
+import { KeyvStore } from "../../src/adapters/keyv/index.ts"
+import { openMemory } from "../../src/promise/index.ts"
 
 const READS = 1_000
 

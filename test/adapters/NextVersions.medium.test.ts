@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { expect, it } from "vitest"
-import { withApplication } from "../applications/ApplicationFolder.js"
+import { withApplication } from "../applications/ApplicationFolder.ts"
 
 const DISK = "dist/server/lib/incremental-cache/file-system-cache.js"
 

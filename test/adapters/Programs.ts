@@ -3,12 +3,12 @@
  * copy with a planted bug can be passed.
  */
 import { assert } from "vitest"
-import type { KeyvStore } from "../../src/adapters/keyv/index.js"
-import { placeOf } from "../../src/adapters/next/Marks.js"
-import type { Store } from "../../src/adapters/next/Store.js"
-import type { SessionStore } from "../../src/adapters/session/index.js"
-import { connect } from "../../src/promise/index.js"
-import type { Cluster } from "../../src/testing/promise/index.js"
+import type { KeyvStore } from "../../src/adapters/keyv/index.ts"
+import { placeOf } from "../../src/adapters/next/Marks.ts"
+import type { Store } from "../../src/adapters/next/Store.ts"
+import type { SessionStore } from "../../src/adapters/session/index.ts"
+import { connect } from "../../src/promise/index.ts"
+import type { Cluster } from "../../src/testing/promise/index.ts"
 
 const PROCESSES = ["web1", "web2", "web3"]
 const TAGS = ["a", "b", "c"]

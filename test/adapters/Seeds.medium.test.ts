@@ -1,3 +1,3 @@
-import { passSeeds } from "./Simulated.js"
+import { passSeeds } from "./Simulated.ts"
 
 passSeeds(3)

@@ -1,4 +1,4 @@
-import { findPlantedBugs, passSeeds } from "./Simulated.js"
+import { findPlantedBugs, passSeeds } from "./Simulated.ts"
 
 passSeeds(200)
 findPlantedBugs(200)

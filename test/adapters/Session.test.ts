@@ -1,7 +1,7 @@
 import { promisify } from "node:util"
 import { afterAll, beforeEach, expect, it, vi } from "vitest"
-import { SessionStore } from "../../src/adapters/session/index.js"
-import { openMemory } from "../../src/promise/index.js"
+import { SessionStore } from "../../src/adapters/session/index.ts"
+import { openMemory } from "../../src/promise/index.ts"
 
 const MINUTE_MILLIS = 60_000
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { Chain } from "../../src/base/Chain.js"
+import { Chain } from "../../src/base/Chain.ts"
 
 const chainOf = (...items: Array<string>) => {
   const chain = new Chain<string>()

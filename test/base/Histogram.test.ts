@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import { Histogram } from "../../src/base/Histogram.js"
+import { Histogram } from "../../src/base/Histogram.ts"
 
 const of = (micros: ReadonlyArray<number>): Histogram => {
   const histogram = new Histogram()

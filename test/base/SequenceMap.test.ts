@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 import { getHeapSpaceStatistics } from "node:v8"
-import { SequenceMap } from "../../src/base/SequenceMap.js"
-import * as Garbage from "../Garbage.js"
-import { itHolds } from "../Properties.js"
+import { SequenceMap } from "../../src/base/SequenceMap.ts"
+import * as Garbage from "../Garbage.ts"
+import { itHolds } from "../Properties.ts"
 
 interface Item {
   readonly text: string

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Session from "../../src/base/Session.js"
-import { itHolds } from "../Properties.js"
+import * as Session from "../../src/base/Session.ts"
+import { itHolds } from "../Properties.ts"
 
 const client = "0123456789abcdef"
 

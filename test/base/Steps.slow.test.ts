@@ -1,14 +1,14 @@
 /** Commands that read in several steps, while other commands write in between. */
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../src/base/PseudoRandom.js"
-import * as Steps from "../../src/base/Steps.js"
-import * as Command from "../../src/contract/Command.js"
-import type { Reply } from "../../src/contract/replies/Reply.js"
-import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.js"
-import * as CommandTable from "../../src/kv/CommandTable.js"
-import * as Machine from "../../src/kv/Machine.js"
-import { Store } from "../../src/kv/store/Store.js"
-import { runs } from "../Long.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
+import * as Steps from "../../src/base/Steps.ts"
+import * as Command from "../../src/contract/Command.ts"
+import type { Reply } from "../../src/contract/replies/Reply.ts"
+import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.ts"
+import * as CommandTable from "../../src/kv/CommandTable.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import { runs } from "../Long.ts"
 
 type Line = ReadonlyArray<string | Uint8Array>
 

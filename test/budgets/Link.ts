@@ -1,7 +1,7 @@
 import { Effect, Queue } from "effect"
-import * as TcpNetwork from "../../src/live/tcp/TcpNetwork.js"
-import * as RawPeer from "../live/tcp/RawPeer.js"
-import { join } from "../service/NetworkContract.js"
+import * as TcpNetwork from "../../src/live/tcp/TcpNetwork.ts"
+import * as RawPeer from "../live/tcp/RawPeer.ts"
+import { join } from "../service/NetworkContract.ts"
 
 /** The real network of a node n1, connected to its peer n2, which the test plays. */
 export const linked = Effect.gen(function*() {

@@ -1,6 +1,6 @@
 /** The fixed loads that have budgets. Their requests arrive in the first second of a run. */
-import { set } from "../node/TestCluster.js"
-import type { MeteredCluster } from "./MeteredCluster.js"
+import { set } from "../node/TestCluster.ts"
+import type { MeteredCluster } from "./MeteredCluster.ts"
 
 const write = (cluster: MeteredCluster, count: number, bytes: number, micros?: number) =>
   cluster.offer(count, (node, answer) => node.write(set("key", "v".repeat(bytes)), answer), micros)

@@ -3,8 +3,8 @@
  * and each budget is about a tenth above its count. Raise a budget only for a cost that you intend.
  */
 import { describe, expect, it } from "@effect/vitest"
-import { LOADS } from "./Loads.js"
-import { MeteredCluster } from "./MeteredCluster.js"
+import { LOADS } from "./Loads.ts"
+import { MeteredCluster } from "./MeteredCluster.ts"
 
 const COLUMNS = ["syncs", "diskBytes", "messages", "networkBytes", "timers", "steps"] as const
 

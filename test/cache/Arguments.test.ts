@@ -2,7 +2,7 @@
 import { assert, layer } from "@effect/vitest"
 import { Cause, Duration, Effect, Option } from "effect"
 import { TestClock } from "effect/testing"
-import { Messages, RaftCache } from "../../src/index.js"
+import { Messages, RaftCache } from "../../src/index.ts"
 
 /** The error or defect of an effect, as text. */
 const problemOf = <A, E, R>(effect: Effect.Effect<A, E, R>) =>

@@ -1,9 +1,9 @@
 /** `cached` and `getOrSet` with a bad source, a bad value or no cluster, in simulated time. */
 import { describe, expect, it } from "@effect/vitest"
 import { Array, Duration, Effect, Logger, Metric, Option, Schema } from "effect"
-import { BATCH_KEYS } from "../../src/access/loading/Loader.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import { BATCH_KEYS } from "../../src/access/loading/Loader.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 const { on } = ClusterTest
 const atOnce = { concurrency: "unbounded" } as const

@@ -4,8 +4,8 @@ import { Duration, Effect, Fiber, Layer, References } from "effect"
 import { KeyValueStore } from "effect/persistence/KeyValueStore"
 import { Redis } from "effect/persistence/Redis"
 import { TestClock } from "effect/testing"
-import { layerKeyValueStore, layerRedis, Lease, RaftCache } from "../../src/index.js"
-import { freePorts } from "../process/Cluster.js"
+import { layerKeyValueStore, layerRedis, Lease, RaftCache } from "../../src/index.ts"
+import { freePorts } from "../process/Cluster.ts"
 
 const prefix = "a:"
 

@@ -1,9 +1,9 @@
 /** How the function of a transaction runs where there is no replica, and keys must be fetched. */
 import { assert, layer } from "@effect/vitest"
 import { Effect, Option, Result } from "effect"
-import * as CacheService from "../../src/cache/CacheService.js"
-import * as Requests from "../../src/cache/Requests.js"
-import { RaftCache } from "../../src/index.js"
+import * as CacheService from "../../src/cache/CacheService.ts"
+import * as Requests from "../../src/cache/Requests.ts"
+import { RaftCache } from "../../src/index.ts"
 
 /**
  * Runs `self` as on a client, with the keys `a` and `b` at 1, and `between` after each fetch.

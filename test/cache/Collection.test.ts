@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Option, Result, Schema, SchemaTransformation, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
 
 const Session = Schema.Struct({ account: Schema.String, since: Schema.DateFromString })
 const sessions = RaftCache.collection(Session, { prefix: "session:", ttl: "30 seconds" })

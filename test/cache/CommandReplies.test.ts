@@ -1,9 +1,9 @@
 /** The way of a command's reply from the node's encoder to JavaScript values. */
 import { describe, expect, it } from "vitest"
-import { ReplyBuilder } from "../../src/cache/commands/ReplyBuilder.js"
-import { shapes } from "../../src/cache/commands/Shapes.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.js"
+import { ReplyBuilder } from "../../src/cache/commands/ReplyBuilder.ts"
+import { shapes } from "../../src/cache/commands/Shapes.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.ts"
 
 const decoded = (encoded: Uint8Array, keepsBytes = false) => {
   const builder = new ReplyBuilder(keepsBytes)

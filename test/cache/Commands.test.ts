@@ -1,7 +1,7 @@
 /** What test/entrances/Calls.ts cannot show of `RaftCache.command`: long replies. */
 import { assert, layer } from "@effect/vitest"
 import { Array as Arrays, Effect, Fiber } from "effect"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache } from "../../src/index.ts"
 
 const ITEMS = Arrays.makeBy(50_000, (n) => `item ${n}`)
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest"
-import * as PseudoRandom from "../../src/base/PseudoRandom.js"
-import type { Use } from "../../src/cache/Conflicts.js"
-import { Conflicts } from "../../src/cache/Conflicts.js"
-import type { Key } from "../../src/contract/Key.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
+import type { Use } from "../../src/cache/Conflicts.ts"
+import { Conflicts } from "../../src/cache/Conflicts.ts"
+import type { Key } from "../../src/contract/Key.ts"
 
 type Uses = Record<string, Use>
 

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, ManagedRuntime, Option, References, Result, Schema, Stream } from "effect"
 import { afterAll } from "vitest"
-import { Keys, Lease, Messages, RaftCache, StateMachine } from "../../src/index.js"
-import { check, user } from "../entrances/Contexts.js"
+import { Keys, Lease, Messages, RaftCache, StateMachine } from "../../src/index.ts"
+import { check, user } from "../entrances/Contexts.ts"
 
 const appliedIn = new Set<string | undefined>()
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema } from "effect"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { failing } from "../../src/testing/effect/ClusterTest.js"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import { failing } from "../../src/testing/effect/ClusterTest.ts"
 
 const numbers = RaftCache.collection(Schema.Number, { prefix: "n:" })
 

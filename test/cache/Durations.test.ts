@@ -1,14 +1,14 @@
 /** Calls, options and adapters read the same durations. */
 import { Duration, Effect, Logger, Option } from "effect"
 import { describe, expect, it } from "vitest"
-import { KeyvStore } from "../../src/adapters/keyv/index.js"
-import { nextCache } from "../../src/adapters/next/index.js"
-import { SessionStore } from "../../src/adapters/session/index.js"
-import * as Durations from "../../src/api/Durations.js"
-import { Lease, RaftCache } from "../../src/index.js"
-import type * as Promises from "../../src/promise/index.js"
-import { connect, json, openMemory } from "../../src/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import { KeyvStore } from "../../src/adapters/keyv/index.ts"
+import { nextCache } from "../../src/adapters/next/index.ts"
+import { SessionStore } from "../../src/adapters/session/index.ts"
+import * as Durations from "../../src/api/Durations.ts"
+import { Lease, RaftCache } from "../../src/index.ts"
+import type * as Promises from "../../src/promise/index.ts"
+import { connect, json, openMemory } from "../../src/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 
 type TemporalDuration = Exclude<Promises.Duration, number | string>
 

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Latch, Layer, Option, References, Result, Stream } from "effect"
 import { join } from "node:path"
-import * as Keys from "../../src/cache/Keys.js"
-import * as Messages from "../../src/cache/Messages.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { freePort } from "../live/tcp/RawPeer.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
+import * as Keys from "../../src/cache/Keys.ts"
+import * as Messages from "../../src/cache/Messages.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import { freePort } from "../live/tcp/RawPeer.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
 
 /** Three nodes in this process. Those in `cut` are separated from the others. */
 const start = (cut: ReadonlySet<string>) =>

@@ -1,6 +1,6 @@
 import { Clock, Layer } from "effect"
-import * as MemoryNode from "../../src/cache/node/MemoryNode.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as MemoryNode from "../../src/cache/node/MemoryNode.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
 
 /** A cache in memory with real timers, whose TTLs pass only when a test changes `date`. */
 export const layerFixedDate = (date = { millis: 1_000 }) =>

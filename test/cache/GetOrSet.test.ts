@@ -1,10 +1,10 @@
 import { assert, layer, vi } from "@effect/vitest"
 import { Data, Deferred, Duration, Effect, Exit, Fiber, Option, Schema } from "effect"
-import { LocalTurns } from "../../src/access/leases/LocalTurns.js"
-import * as Keys from "../../src/cache/Keys.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { turn, until } from "../Turn.js"
-import { layerFixedDate } from "./FixedDate.js"
+import { LocalTurns } from "../../src/access/leases/LocalTurns.ts"
+import * as Keys from "../../src/cache/Keys.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import { turn, until } from "../Turn.ts"
+import { layerFixedDate } from "./FixedDate.ts"
 
 const { getOrSet } = RaftCache
 

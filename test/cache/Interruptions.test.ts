@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Scheduler } from "effect"
-import * as Lease from "../../src/cache/Lease.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as Lease from "../../src/cache/Lease.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
 
 /**
  * Runs `self`, and interrupts it before the operation with this number, where a scheduler may

@@ -14,10 +14,10 @@ import {
 } from "effect"
 import { TestClock } from "effect/testing"
 import { join } from "node:path"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as SeededRandom from "../../src/service/SeededRandom.js"
-import { freePort } from "../live/tcp/RawPeer.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as SeededRandom from "../../src/service/SeededRandom.ts"
+import { freePort } from "../live/tcp/RawPeer.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
 
 type NodeLayer = ReturnType<typeof RaftCache.layer>
 

@@ -1,7 +1,7 @@
 import { assert, layer } from "@effect/vitest"
 import { Effect, Stream } from "effect"
-import * as Keys from "../../src/cache/Keys.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
+import * as Keys from "../../src/cache/Keys.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("keys with a prefix", (it) => {
   const names = Array.from({ length: 600 }, (_, at) => `é:${at}`)

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Option, Result } from "effect"
 import { TestClock } from "effect/testing"
-import * as Lease from "../../src/cache/Lease.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as Requests from "../../src/cache/Requests.js"
-import * as Command from "../../src/contract/Command.js"
+import * as Lease from "../../src/cache/Lease.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as Requests from "../../src/cache/Requests.ts"
+import * as Command from "../../src/contract/Command.ts"
 
 describe("the cache in memory under TestClock", () => {
   it.effect("answers although the clock stands still", () =>

@@ -1,11 +1,11 @@
 import { Cause, Context, Effect, Exit, Layer, References, Scope, Stream } from "effect"
 import { assert, expect, it, onTestFinished } from "vitest"
-import { Keys, Lease, Messages, RaftCache, RedisServer } from "../../src/index.js"
-import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.js"
-import { Storage, StorageError } from "../../src/service/Storage.js"
-import type { Api, NodeOptions, Work } from "../entrances/Lifetimes.js"
-import { AFTER_FAILURE, beginAll, specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.js"
-import { freePort } from "../live/tcp/RawPeer.js"
+import { Keys, Lease, Messages, RaftCache, RedisServer } from "../../src/index.ts"
+import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.ts"
+import { Storage, StorageError } from "../../src/service/Storage.ts"
+import type { Api, NodeOptions, Work } from "../entrances/Lifetimes.ts"
+import { AFTER_FAILURE, beginAll, specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.ts"
+import { freePort } from "../live/tcp/RawPeer.ts"
 
 /** An interruption tells the work to end, and waits for it. */
 const effectOf = (work: Work) =>

@@ -1,8 +1,8 @@
 /** `cached` in many processes and through outages, in simulated time. */
 import { describe, expect, it } from "@effect/vitest"
 import { Array, Clock, Duration, Effect, Fiber, Redacted, Schema } from "effect"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 const { on } = ClusterTest
 const atOnce = { concurrency: "unbounded" } as const

@@ -1,10 +1,10 @@
 /** The rules of `cached` (docs/caching.md), for drawn schedules on a sound, simulated cluster. */
 import { describe, expect, it } from "@effect/vitest"
 import { Array, Clock, Effect, Fiber, Latch, Option } from "effect"
-import { REVALIDATION_LOADS, SPARE_LOADS } from "../../src/access/loading/Revalidations.js"
-import * as PseudoRandom from "../../src/base/PseudoRandom.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import { REVALIDATION_LOADS, SPARE_LOADS } from "../../src/access/loading/Revalidations.ts"
+import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 const { on } = ClusterTest
 const atOnce = { concurrency: "unbounded" } as const

@@ -1,12 +1,12 @@
 import { assert, it, layer } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Result, Schema, Stream } from "effect"
 import { join } from "node:path"
-import { LocalStore } from "../../src/access/node/LocalStore.js"
-import * as Keys from "../../src/cache/Keys.js"
-import * as Messages from "../../src/cache/Messages.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { freePort } from "../live/tcp/RawPeer.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
+import { LocalStore } from "../../src/access/node/LocalStore.ts"
+import * as Keys from "../../src/cache/Keys.ts"
+import * as Messages from "../../src/cache/Messages.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import { freePort } from "../live/tcp/RawPeer.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
 
 const Notice = Schema.Struct({ text: Schema.String, at: Schema.DateFromString })
 

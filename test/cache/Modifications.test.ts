@@ -1,9 +1,9 @@
 /** The assertions of a line, on requests that never answer. HotKeys.test.ts has its behavior. */
 import { Result } from "effect"
 import { expect, it } from "vitest"
-import { Lifetime } from "../../src/cache/Lifetime.js"
-import { Line } from "../../src/cache/Modifications.js"
-import type { Key } from "../../src/contract/Key.js"
+import { Lifetime } from "../../src/cache/Lifetime.ts"
+import { Line } from "../../src/cache/Modifications.ts"
+import type { Key } from "../../src/contract/Key.ts"
 
 const start = () => {
   const answers: Array<(result: unknown) => void> = []

@@ -1,12 +1,12 @@
 /** Reads of keys that have expired by the clock of their node, but not by the log's clock. */
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Layer, Option, Result, Stream } from "effect"
-import * as Keys from "../../src/cache/Keys.js"
-import * as MemoryNode from "../../src/cache/node/MemoryNode.js"
-import * as NodeService from "../../src/cache/node/NodeService.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as NodeOptions from "../../src/live/NodeOptions.js"
-import { Node } from "../../src/node/Node.js"
+import * as Keys from "../../src/cache/Keys.ts"
+import * as MemoryNode from "../../src/cache/node/MemoryNode.ts"
+import * as NodeService from "../../src/cache/node/NodeService.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as NodeOptions from "../../src/live/NodeOptions.ts"
+import { Node } from "../../src/node/Node.ts"
 
 const TTL_MILLIS = 3_600_000
 

@@ -2,10 +2,10 @@
 import * as Devalue from "devalue"
 import { Result } from "effect"
 import { expect, it } from "vitest"
-import * as PseudoRandom from "../../src/base/PseudoRandom.js"
-import * as Formats from "../../src/cache/cached/Formats.js"
-import { collect } from "../Garbage.js"
-import { turn } from "../Turn.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
+import * as Formats from "../../src/cache/cached/Formats.ts"
+import { collect } from "../Garbage.ts"
+import { turn } from "../Turn.ts"
 
 const { decode, encode } = Formats.of<unknown>({})
 

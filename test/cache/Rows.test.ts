@@ -2,7 +2,7 @@
 import * as Devalue from "devalue"
 import * as Check from "fast-check"
 import { expect, it } from "vitest"
-import * as Formats from "../../src/cache/cached/Formats.js"
+import * as Formats from "../../src/cache/cached/Formats.ts"
 
 const { decode, encode } = Formats.of<unknown>({})
 

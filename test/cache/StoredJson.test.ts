@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Arbitrary, Effect, Option, Result, Schema, SchemaTransformation } from "effect"
-import * as Schemas from "../../src/cache/Schemas.js"
-import * as StoredJson from "../../src/cache/StoredJson.js"
+import * as Schemas from "../../src/cache/Schemas.ts"
+import * as StoredJson from "../../src/cache/StoredJson.ts"
 
 const refusalOf = <A>(schema: Schemas.SchemaOf<A>, value: A): string | undefined =>
   Option.getOrUndefined(Result.getFailure(StoredJson.encoderOf(Schemas.toStored(schema))(value)))

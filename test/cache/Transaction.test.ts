@@ -1,7 +1,7 @@
 import { assert, layer } from "@effect/vitest"
 import { Duration, Effect, Exit, Option, Result } from "effect"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import { layerFixedDate } from "./FixedDate.js"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import { layerFixedDate } from "./FixedDate.ts"
 
 const { RaftCache: Cache, transaction } = RaftCache
 

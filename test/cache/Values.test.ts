@@ -1,11 +1,11 @@
 import { assert, describe, it, layer } from "@effect/vitest"
 import { Cause, Clock, Duration, Effect, Exit, Option } from "effect"
-import { LocalStore } from "../../src/access/node/LocalStore.js"
-import * as NodeRequests from "../../src/cache/node/NodeRequests.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as Requests from "../../src/cache/Requests.js"
-import { Node } from "../../src/node/Node.js"
-import { layerFixedDate } from "./FixedDate.js"
+import { LocalStore } from "../../src/access/node/LocalStore.ts"
+import * as NodeRequests from "../../src/cache/node/NodeRequests.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as Requests from "../../src/cache/Requests.ts"
+import { Node } from "../../src/node/Node.ts"
+import { layerFixedDate } from "./FixedDate.ts"
 
 const { RaftCache: Cache } = RaftCache
 

@@ -7,14 +7,14 @@
  * that also writes waits for a write at a node that is cut off, just when its reads matter most.
  */
 import { setTimeout } from "node:timers/promises"
-import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.js"
-import type { Cluster } from "../process/Cluster.js"
-import { connectLocal } from "../process/LocalReads.js"
-import type { Reply, RespClient } from "../process/RespClient.js"
-import { Refusal } from "../process/RespClient.js"
-import type { Draw } from "./Draw.js"
-import type { Answer, Words } from "./RedisKey.js"
-import { toRequest } from "./RedisKey.js"
+import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.ts"
+import type { Cluster } from "../process/Cluster.ts"
+import { connectLocal } from "../process/LocalReads.ts"
+import type { Reply, RespClient } from "../process/RespClient.ts"
+import { Refusal } from "../process/RespClient.ts"
+import type { Draw } from "./Draw.ts"
+import type { Answer, Words } from "./RedisKey.ts"
+import { toRequest } from "./RedisKey.ts"
 
 export const CLIENTS = 16
 const READERS = 4

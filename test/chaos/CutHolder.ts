@@ -3,14 +3,14 @@
  * that follower as soon as the write is acknowledged. Exits with 1 if it returns the old value.
  */
 import { join } from "node:path"
-import type { Node } from "../process/Cluster.js"
-import { connectLocal, readUntilLocal } from "../process/LocalReads.js"
-import type { Reply } from "../process/RespClient.js"
-import { Refusal } from "../process/RespClient.js"
-import { isolated } from "./Faults.js"
-import { FaultyCluster } from "./FaultyCluster.js"
-import { Namespaces } from "./Namespaces.js"
-import { Proxies } from "./Proxies.js"
+import type { Node } from "../process/Cluster.ts"
+import { connectLocal, readUntilLocal } from "../process/LocalReads.ts"
+import type { Reply } from "../process/RespClient.ts"
+import { Refusal } from "../process/RespClient.ts"
+import { isolated } from "./Faults.ts"
+import { FaultyCluster } from "./FaultyCluster.ts"
+import { Namespaces } from "./Namespaces.ts"
+import { Proxies } from "./Proxies.ts"
 
 const NODES = 3
 

@@ -5,10 +5,10 @@
 import { closeSync, openSync, rmSync, writeSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
-import type { Node } from "../process/Cluster.js"
-import type { Draw } from "./Draw.js"
-import type { FaultyCluster } from "./FaultyCluster.js"
-import { tool } from "./Namespaces.js"
+import type { Node } from "../process/Cluster.ts"
+import type { Draw } from "./Draw.ts"
+import type { FaultyCluster } from "./FaultyCluster.ts"
+import { tool } from "./Namespaces.ts"
 
 /** Longer than the longest election timeout, which is twice the default of 300 ms. */
 const LONG_MILLIS = 1_200

@@ -4,11 +4,11 @@
  */
 import { mkdirSync, rmSync } from "node:fs"
 import { join } from "node:path"
-import type { Address } from "../process/Cluster.js"
-import { cleanUp, Cluster, Node, temporaryDisk } from "../process/Cluster.js"
-import { exitOnSignals } from "../process/Program.js"
-import { Refusal } from "../process/RespClient.js"
-import type { Network } from "./Network.js"
+import type { Address } from "../process/Cluster.ts"
+import { cleanUp, Cluster, Node, temporaryDisk } from "../process/Cluster.ts"
+import { exitOnSignals } from "../process/Program.ts"
+import { Refusal } from "../process/RespClient.ts"
+import type { Network } from "./Network.ts"
 
 /** Large enough for all data of a run, but small enough to be filled quickly. */
 const SMALL_DISK_MEGABYTES = 256

@@ -3,10 +3,10 @@
  * In the network, the clients have the numbers after those of the servers.
  */
 import { setTimeout } from "node:timers/promises"
-import { Program } from "../process/Program.js"
-import type { Draw } from "./Draw.js"
-import { FaultyCluster } from "./FaultyCluster.js"
-import { Proxies } from "./Proxies.js"
+import { Program } from "../process/Program.ts"
+import type { Draw } from "./Draw.ts"
+import { FaultyCluster } from "./FaultyCluster.ts"
+import { Proxies } from "./Proxies.ts"
 
 const SERVERS = 3
 

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Operation, State } from "../../src/sim/oracles/LinearizabilitySearch.js"
-import * as Search from "../../src/sim/oracles/LinearizabilitySearch.js"
-import { lie } from "./Lie.js"
-import type { Answer, Words } from "./RedisKey.js"
-import { evaluate, specification } from "./RedisKey.js"
+import type { Operation, State } from "../../src/sim/oracles/LinearizabilitySearch.ts"
+import * as Search from "../../src/sim/oracles/LinearizabilitySearch.ts"
+import { lie } from "./Lie.ts"
+import type { Answer, Words } from "./RedisKey.ts"
+import { evaluate, specification } from "./RedisKey.ts"
 
 /** Alternating writes and reads of one client. */
 const history = (): ReadonlyArray<Operation<Words, Answer>> => {

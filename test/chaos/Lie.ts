@@ -2,8 +2,8 @@
  * Falsifies one reply in a history, to check that this is detected: a late read returns the first
  * value that was written to its key.
  */
-import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.js"
-import type { Answer, Words } from "./RedisKey.js"
+import type { Operation } from "../../src/sim/oracles/LinearizabilitySearch.ts"
+import type { Answer, Words } from "./RedisKey.ts"
 
 export const lie = (
   operations: ReadonlyArray<Operation<Words, Answer>>

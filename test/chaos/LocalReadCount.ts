@@ -3,9 +3,9 @@
  * its process, so it is polled, and the last reads before a kill are missed.
  */
 import { setTimeout } from "node:timers/promises"
-import type { Cluster, Node } from "../process/Cluster.js"
-import { raftInfo } from "../process/Cluster.js"
-import type { Program } from "../process/Program.js"
+import type { Cluster, Node } from "../process/Cluster.ts"
+import { raftInfo } from "../process/Cluster.ts"
+import type { Program } from "../process/Program.ts"
 
 const POLL_MILLIS = 200
 

@@ -5,9 +5,9 @@
  */
 import { spawnSync } from "node:child_process"
 import { mkdirSync } from "node:fs"
-import type { Address } from "../process/Cluster.js"
-import type { Options } from "../process/Program.js"
-import type { Network } from "./Network.js"
+import type { Address } from "../process/Cluster.ts"
+import type { Options } from "../process/Program.ts"
+import type { Network } from "./Network.ts"
 
 const PEER_PORT = 7_000
 const REDIS_PORT = 6_379

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest"
-import type { Call } from "./NearReads.js"
-import { violations } from "./NearReads.js"
+import type { Call } from "./NearReads.ts"
+import { violations } from "./NearReads.ts"
 
 const call =
   (isWrite: boolean) => (client: number, key: string, count: number, sentAt: number): Call => ({

@@ -1,8 +1,8 @@
 /**
  * The network between the nodes, and its faults. Nodes are numbered from 1.
  */
-import type { Address } from "../process/Cluster.js"
-import type { Options } from "../process/Program.js"
+import type { Address } from "../process/Cluster.ts"
+import type { Options } from "../process/Program.ts"
 
 export interface Network {
   /** The properties of a slow link. */

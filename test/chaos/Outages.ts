@@ -3,8 +3,8 @@
  * restart and lose no message. Their singletons must also live through a time without a majority.
  */
 import { setTimeout } from "node:timers/promises"
-import { eventually } from "../process/Eventually.js"
-import { ask, finish, fleet, problems, shops } from "./ShopFleet.js"
+import { eventually } from "../process/Eventually.ts"
+import { ask, finish, fleet, problems, shops } from "./ShopFleet.ts"
 
 const NOTICE_MILLIS = 20
 const PEACE_MILLIS = 1_500

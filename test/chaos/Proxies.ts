@@ -5,10 +5,10 @@
  */
 import * as Net from "node:net"
 import { pathToFileURL } from "node:url"
-import type { Address } from "../process/Cluster.js"
-import { freePorts } from "../process/Cluster.js"
-import type { Options } from "../process/Program.js"
-import type { Network } from "./Network.js"
+import type { Address } from "../process/Cluster.ts"
+import { freePorts } from "../process/Cluster.ts"
+import type { Options } from "../process/Program.ts"
+import type { Network } from "./Network.ts"
 
 const HOST = "127.0.0.1"
 const SLOW_MILLIS = 40

@@ -2,7 +2,7 @@
  * A model of one key of the cache from the view of a Redis client: requests and their replies.
  * Errors are replies that begin with `-`.
  */
-import type { Specification, State } from "../../src/sim/oracles/LinearizabilitySearch.js"
+import type { Specification, State } from "../../src/sim/oracles/LinearizabilitySearch.ts"
 
 /** The command, the key and the other arguments. Commands and options are in capitals. */
 export type Words = readonly [verb: string, key: string, ...rest: ReadonlyArray<string>]

@@ -4,10 +4,10 @@ import { join } from "node:path"
 import { json } from "node:stream/consumers"
 import { setTimeout } from "node:timers/promises"
 import { parseArgs } from "node:util"
-import { freePorts } from "../process/Cluster.js"
-import { drawFrom, oneOf } from "./Draw.js"
-import { Fleet } from "./Fleet.js"
-import { Namespaces } from "./Namespaces.js"
+import { freePorts } from "../process/Cluster.ts"
+import { drawFrom, oneOf } from "./Draw.ts"
+import { Fleet } from "./Fleet.ts"
+import { Namespaces } from "./Namespaces.ts"
 
 const SHOPS = { full: 20, short: 4 }
 const RETRY_MILLIS = 30

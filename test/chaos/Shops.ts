@@ -5,10 +5,10 @@
  */
 import { setTimeout } from "node:timers/promises"
 import { connect } from "raftcache/promise"
-import { eventually } from "../process/Eventually.js"
-import { oneOf, shuffled } from "./Draw.js"
-import { faults } from "./Faults.js"
-import * as NearReads from "./NearReads.js"
+import { eventually } from "../process/Eventually.ts"
+import { oneOf, shuffled } from "./Draw.ts"
+import { faults } from "./Faults.ts"
+import * as NearReads from "./NearReads.ts"
 import {
   ask,
   draw,
@@ -20,7 +20,7 @@ import {
   send,
   shipments,
   shops
-} from "./ShopFleet.js"
+} from "./ShopFleet.ts"
 
 const ROUNDS = { full: 2, short: 1 }
 

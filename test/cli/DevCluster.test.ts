@@ -2,8 +2,8 @@
 import { afterEach, describe, expect, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import * as Net from "node:net"
-import * as DevCluster from "../../src/cli/DevCluster.js"
-import * as Transport from "../../src/live/Transport.js"
+import * as DevCluster from "../../src/cli/DevCluster.ts"
+import * as Transport from "../../src/live/Transport.ts"
 
 /** Listening always succeeds. Connecting leads to the event in `events`, or else to an error. */
 const clusterWith = (events: Record<number, "connect" | "timeout">, redisPort?: number) => {

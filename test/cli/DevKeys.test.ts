@@ -1,7 +1,7 @@
 import { afterEach, assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import type { DevCluster } from "../../src/cli/DevCluster.js"
-import * as DevKeys from "../../src/cli/DevKeys.js"
+import type { DevCluster } from "../../src/cli/DevCluster.ts"
+import * as DevKeys from "../../src/cli/DevKeys.ts"
 
 const { setRawMode } = process.stdin
 

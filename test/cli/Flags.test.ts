@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
 import { afterEach, vi } from "vitest"
-import * as CommandFlags from "../../src/cli/CommandFlags.js"
-import * as Flags from "../../src/cli/Flags.js"
-import * as Flag from "../../src/live/options/Flag.js"
+import * as CommandFlags from "../../src/cli/CommandFlags.ts"
+import * as Flags from "../../src/cli/Flags.ts"
+import * as Flag from "../../src/live/options/Flag.ts"
 
 const flags = {
   data: { ...Flag.text("FOLDER"), isRequired: true },

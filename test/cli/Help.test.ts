@@ -1,9 +1,9 @@
 /** The help of each command. */
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import * as CommandFlags from "../../src/cli/CommandFlags.js"
-import * as Flags from "../../src/cli/Flags.js"
-import * as Help from "../../src/cli/Help.js"
+import * as CommandFlags from "../../src/cli/CommandFlags.ts"
+import * as Flags from "../../src/cli/Flags.ts"
+import * as Help from "../../src/cli/Help.ts"
 
 const COLUMNS = 80
 /** About two screens. */

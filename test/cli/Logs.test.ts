@@ -1,6 +1,6 @@
 import { assert, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Logs from "../../src/cli/Logs.js"
+import * as Logs from "../../src/cli/Logs.ts"
 
 it("each line is printed once, even if a part of the program provided logs of its own", async () => {
   const print = vi.spyOn(console, "error").mockImplementation(() => {})

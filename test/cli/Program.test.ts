@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import * as Program from "../../src/cli/Program.js"
+import * as Program from "../../src/cli/Program.ts"
 
 const alone = ["--id", "n1", "--peers", "n1=127.0.0.1:0"]
 

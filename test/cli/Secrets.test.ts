@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
-import * as Secrets from "../../src/cli/Secrets.js"
+import * as Secrets from "../../src/cli/Secrets.ts"
 
 /** The password or the refusal, and the warnings. */
 const read = (text: string, protects: boolean) => {

@@ -1,6 +1,6 @@
 /** The output of `raftcache keys` and `raftcache locks`. */
 import { expect, it } from "vitest"
-import * as SurveyText from "../../src/cli/SurveyText.js"
+import * as SurveyText from "../../src/cli/SurveyText.ts"
 
 const stored = (text: string): string => Buffer.from(text).toString("latin1")
 

@@ -1,9 +1,9 @@
 /** Lookups that share a message, between `connect` and a real node. */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import type { RaftCacheError } from "../../src/promise/index.js"
-import { connect } from "../../src/promise/index.js"
-import { PASSWORD, serve } from "../redis/acl/Guarded.js"
+import type { RaftCacheError } from "../../src/promise/index.ts"
+import { connect } from "../../src/promise/index.ts"
+import { PASSWORD, serve } from "../redis/acl/Guarded.ts"
 
 it.live("each has its own result, sees no later write, and counts as a GET", () =>
   Effect.gen(function*() {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Slab from "../../src/base/bytes/Slab.js"
-import * as Command from "../../src/contract/Command.js"
-import * as Key from "../../src/contract/Key.js"
-import { anyKey, command } from "../kv/arbitraries.js"
-import { itHolds } from "../Properties.js"
+import * as Slab from "../../src/base/bytes/Slab.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as Key from "../../src/contract/Key.ts"
+import { anyKey, command } from "../kv/arbitraries.ts"
+import { itHolds } from "../Properties.ts"
 
 describe("a key", () => {
   itHolds(

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import { indexesOf, namesKeys } from "../../src/contract/KeyPositions.js"
-import { entriesOf } from "../../src/kv/commands/DataCommand.js"
-import { keySpecificationsOf } from "../../src/redis/commands/CommandInfo.js"
+import { indexesOf, namesKeys } from "../../src/contract/KeyPositions.ts"
+import { entriesOf } from "../../src/kv/commands/DataCommand.ts"
+import { keySpecificationsOf } from "../../src/redis/commands/CommandInfo.ts"
 
 const SYNTAX = {
   mset: "key value [key value ...]",

@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
-import * as Signatures from "../../src/contract/Signatures.js"
-import * as CommandTable from "../../src/kv/CommandTable.js"
+import * as Signatures from "../../src/contract/Signatures.ts"
+import * as CommandTable from "../../src/kv/CommandTable.ts"
 
 const byName = (all: ReadonlyArray<{ readonly name: string }>) =>
   Object.fromEntries(all.map((each) => [each.name, each]))

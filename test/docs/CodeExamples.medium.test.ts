@@ -1,6 +1,6 @@
 /** The docstrings of what applications import: an editor shows them. */
 import { assert, it } from "@effect/vitest"
-import * as CodeExamples from "./CodeExamples.js"
+import * as CodeExamples from "./CodeExamples.ts"
 
 /** The folders of `src` with these exports. */
 const FOLDERS = [

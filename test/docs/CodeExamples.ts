@@ -4,8 +4,8 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { compileIn, withApplication } from "../applications/ApplicationFolder.js"
-import { exportsOf } from "./PublicExports.js"
+import { compileIn, withApplication } from "../applications/ApplicationFolder.ts"
+import { exportsOf } from "./PublicExports.ts"
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url))
 

@@ -2,10 +2,10 @@
 import { existsSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterEach, assert, expect, it } from "vitest"
-import { installIn } from "../applications/ApplicationFolder.js"
-import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.js"
-import { MAIN, Program } from "../process/Program.js"
-import { read } from "./Markdown.js"
+import { installIn } from "../applications/ApplicationFolder.ts"
+import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.ts"
+import { MAIN, Program } from "../process/Program.ts"
+import { read } from "./Markdown.ts"
 
 const PORTS = [6391, 6392, 6393, 6394, 7201, 7202, 7203, 7204]
 

@@ -4,10 +4,10 @@ import { existsSync } from "node:fs"
 import { createServer } from "node:net"
 import { join } from "node:path"
 import { afterEach, describe, expect, it, onTestFinished } from "vitest"
-import { isInstalled } from "../Installed.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.js"
-import { MAIN, Program } from "../process/Program.js"
-import { read } from "./Markdown.js"
+import { isInstalled } from "../Installed.ts"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.ts"
+import { MAIN, Program } from "../process/Program.ts"
+import { read } from "./Markdown.ts"
 
 const PORTS = [6379, 6380, 6381, 7101, 7102, 7103]
 

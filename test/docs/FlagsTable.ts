@@ -1,10 +1,10 @@
 /** The tables of flags in docs/configuration.md, from the declarations of the flags. */
 import { Record } from "effect"
-import * as CommandFlags from "../../src/cli/CommandFlags.js"
-import * as Flags from "../../src/cli/Flags.js"
-import * as FlagsHelp from "../../src/cli/FlagsHelp.js"
-import * as NodeHelp from "../../src/cli/NodeHelp.js"
-import type { Flag } from "../../src/live/options/Flag.js"
+import * as CommandFlags from "../../src/cli/CommandFlags.ts"
+import * as Flags from "../../src/cli/Flags.ts"
+import * as FlagsHelp from "../../src/cli/FlagsHelp.ts"
+import * as NodeHelp from "../../src/cli/NodeHelp.ts"
+import type { Flag } from "../../src/live/options/Flag.ts"
 
 const { demo, dev, doctor, importing, operate, recover, restore, sim, wal } = CommandFlags
 

@@ -3,12 +3,12 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Exit, Layer, Option, Result, Schema } from "effect"
 import { readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
-import { RaftCache, StateMachine } from "../../src/index.js"
-import { json, openMemory } from "../../src/promise/index.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
-import { PATIENT } from "../Patient.js"
-import { freePorts } from "../process/Cluster.js"
-import { recipeOf } from "./Upgrades.js"
+import { RaftCache, StateMachine } from "../../src/index.ts"
+import { json, openMemory } from "../../src/promise/index.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
+import { PATIENT } from "../Patient.ts"
+import { freePorts } from "../process/Cluster.ts"
+import { recipeOf } from "./Upgrades.ts"
 
 type Any = Schema.Codec<unknown, unknown>
 

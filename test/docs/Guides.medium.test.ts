@@ -2,10 +2,10 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
-import { installIn } from "../applications/ApplicationFolder.js"
-import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
-import { Program } from "../process/Program.js"
-import { filesIn, read } from "./Markdown.js"
+import { installIn } from "../applications/ApplicationFolder.ts"
+import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.ts"
+import { Program } from "../process/Program.ts"
+import { filesIn, read } from "./Markdown.ts"
 
 const WITH_OUTPUT = /```js\n(\/\/ \w+\.mjs\n[^]*?)```\n\n```text\n([^]*?)```/g
 const WITH_EFFECT = /## With Effect\n[^]*?```js\n([^]*?)```/

@@ -6,7 +6,7 @@
 import { assert, it } from "@effect/vitest"
 import { existsSync } from "node:fs"
 import { dirname, join, normalize } from "node:path"
-import { filesIn, linksOf, read, root, textOf } from "./Markdown.js"
+import { filesIn, linksOf, read, root, textOf } from "./Markdown.ts"
 
 const pages = ["README.md", "CHANGELOG.md", ...filesIn("docs", ".md")]
 

@@ -1,8 +1,8 @@
 /** The table of docs/reference/metrics.md, from the rows that INFO and the metrics use. */
-import type { Metric, Row } from "../../src/live/metrics/Metric.js"
-import { SECTIONS } from "../../src/live/metrics/Metric.js"
-import * as NodeMetrics from "../../src/live/metrics/NodeMetrics.js"
-import * as ServerMetrics from "../../src/redis/metrics/ServerMetrics.js"
+import type { Metric, Row } from "../../src/live/metrics/Metric.ts"
+import { SECTIONS } from "../../src/live/metrics/Metric.ts"
+import * as NodeMetrics from "../../src/live/metrics/NodeMetrics.ts"
+import * as ServerMetrics from "../../src/redis/metrics/ServerMetrics.ts"
 
 const code = (name: string): string => name === "" ? "" : `\`${name}\``
 

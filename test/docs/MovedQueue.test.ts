@@ -2,8 +2,8 @@
 import { Effect, Layer, Schema, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
 import { expect, test } from "vitest"
-import { Keys, layerRedis, Lease, RaftCache } from "../../src/index.js"
-import { recipeOf } from "./Upgrades.js"
+import { Keys, layerRedis, Lease, RaftCache } from "../../src/index.ts"
+import { recipeOf } from "./Upgrades.ts"
 
 type Recipe = Record<
   "moveQueue" | "wasFinished",

@@ -1,5 +1,5 @@
 /** The table of docs/contributing/mutants.md: how many mutants are checked in which way. */
-import { mutants } from "../mutants/Mutants.js"
+import { mutants } from "../mutants/Mutants.ts"
 
 export const counts = (): string => {
   const byTest = mutants.filter(({ test }) => test).length

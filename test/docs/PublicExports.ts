@@ -7,7 +7,7 @@ const SOURCE = fileURLToPath(new URL("../../src", import.meta.url))
 
 const DECLARATION = /export (?:declare )?(?:const|function|class|interface|type) (\w+)/g
 const LIST = /export (?:type )?\{([^}]*)\} from/g
-const EVERYTHING = /export (?:type )?\* (?:as (\w+) )?from "(\.[^"]+)\.js"/g
+const EVERYTHING = /export (?:type )?\* (?:as (\w+) )?from "(\.[^"]+)\.ts"/g
 
 /** `module` is a path in `src`. A namespace, such as `Keys`, is one name. */
 export const exportsOf = (module: string): ReadonlyArray<string> => {

@@ -2,10 +2,10 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterEach, assert, it } from "vitest"
-import { installIn } from "../applications/ApplicationFolder.js"
-import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
-import { Program } from "../process/Program.js"
-import { read, root } from "./Markdown.js"
+import { installIn } from "../applications/ApplicationFolder.ts"
+import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.ts"
+import { Program } from "../process/Program.ts"
+import { read, root } from "./Markdown.ts"
 
 afterEach(cleanUp)
 

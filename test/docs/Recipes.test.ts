@@ -3,8 +3,8 @@
  * run rarely, so this test notices at once if a heading or one of its blocks of code is gone.
  */
 import { assert, describe, it } from "vitest"
-import { recipesOf } from "../process/deploy/Recipes.js"
-import { filesIn, read } from "./Markdown.js"
+import { recipesOf } from "../process/deploy/Recipes.ts"
+import { filesIn, read } from "./Markdown.ts"
 
 /** A call with a heading, and the blocks that it takes: by `const [a, b] =`, or by an index. */
 const CALL =

@@ -2,10 +2,10 @@
  * The lists of the pages on Redis commands: every command, how they differ from those of Redis, and the
  * commands of Redis that are not supported.
  */
-import type { Group } from "../../src/kv/commands/Description.js"
-import type { RedisCommand } from "../../src/redis/commands/Command.js"
-import * as Commands from "../../src/redis/commands/Commands.js"
-import * as Unsupported from "../../src/redis/commands/Unsupported.js"
+import type { Group } from "../../src/kv/commands/Description.ts"
+import type { RedisCommand } from "../../src/redis/commands/Command.ts"
+import * as Commands from "../../src/redis/commands/Commands.ts"
+import * as Unsupported from "../../src/redis/commands/Unsupported.ts"
 
 /** In the order of the list. */
 const TITLES: Readonly<Record<Group, string>> = {

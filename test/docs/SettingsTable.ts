@@ -3,8 +3,8 @@
  * `CONFIG GET` and `CONFIG SET`.
  */
 import { Effect } from "effect"
-import * as EncodingSettings from "../../src/redis/state/EncodingSettings.js"
-import { serve } from "../redis/FakeServer.js"
+import * as EncodingSettings from "../../src/redis/state/EncodingSettings.ts"
+import { serve } from "../redis/FakeServer.ts"
 
 interface Meaning {
   readonly text: string

@@ -1,6 +1,6 @@
 /** The table of shares in docs/reference/limits.md. */
-import * as MemoryShares from "../../src/base/MemoryShares.js"
-import { row } from "./LimitsTable.js"
+import * as MemoryShares from "../../src/base/MemoryShares.ts"
+import { row } from "./LimitsTable.ts"
 
 const MIB = 1024 * 1024
 

@@ -1,6 +1,6 @@
 /** The manual's commands must also work on macOS, which has zsh, LibreSSL and the tools of BSD. */
 import { expect, it } from "vitest"
-import { filesIn, read } from "./Markdown.js"
+import { filesIn, read } from "./Markdown.ts"
 
 /** Each pattern is searched for outside quotes. */
 const TRAPS = {

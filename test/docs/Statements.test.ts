@@ -1,10 +1,10 @@
 /** Statements in the prose of the documentation that can be compared with the code. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as CommandFlags from "../../src/cli/CommandFlags.js"
-import * as Flags from "../../src/cli/Flags.js"
-import { serve } from "../redis/FakeServer.js"
-import { filesIn, linksOf, read } from "./Markdown.js"
+import * as CommandFlags from "../../src/cli/CommandFlags.ts"
+import * as Flags from "../../src/cli/Flags.ts"
+import { serve } from "../redis/FakeServer.ts"
+import { filesIn, linksOf, read } from "./Markdown.ts"
 
 /** Matches the pages that name the flags of test scripts, and explain how feature levels work. */
 const FOR_DEVELOPERS = /^docs\/(adr\/|architecture|contributing\/)/

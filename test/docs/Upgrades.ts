@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { read, root } from "./Markdown.js"
+import { read, root } from "./Markdown.ts"
 
 /** Imports the first program in a section of docs/upgrades.md. It uses the sources. */
 export const recipeOf = async <Exports>(section: string): Promise<Exports> => {
@@ -11,7 +11,7 @@ export const recipeOf = async <Exports>(section: string): Promise<Exports> => {
   const folder = mkdtempSync(join(root, "coverage/recipe-"))
   try {
     const file = join(folder, "recipe.mjs")
-    writeFileSync(file, code.replace(`from "raftcache"`, `from "../../src/index.js"`))
+    writeFileSync(file, code.replace(`from "raftcache"`, `from "../../src/index.ts"`))
     return await import(file)
   } finally {
     rmSync(folder, { recursive: true })

@@ -5,12 +5,12 @@
 import { Effect, Exit, Layer, ManagedRuntime, Scope } from "effect"
 import { Redis } from "effect/persistence/Redis"
 import { afterEach, expect, it, onTestFinished, vi } from "vitest"
-import { LeaseKeeper } from "../../src/access/leases/LeaseKeeper.js"
-import { Audience } from "../../src/access/node/Audience.js"
-import { layerRedis, Lease, Messages, RaftCache } from "../../src/index.js"
-import { Leases } from "../../src/kv/leases/Leases.js"
-import { serve } from "../entrances/Connected.js"
-import { turn } from "../Turn.js"
+import { LeaseKeeper } from "../../src/access/leases/LeaseKeeper.ts"
+import { Audience } from "../../src/access/node/Audience.ts"
+import { layerRedis, Lease, Messages, RaftCache } from "../../src/index.ts"
+import { Leases } from "../../src/kv/leases/Leases.ts"
+import { serve } from "../entrances/Connected.ts"
+import { turn } from "../Turn.ts"
 
 type Work = () => Promise<string>
 

@@ -1,9 +1,9 @@
 /** The call that an error message recommends works, in both APIs. */
 import { Effect, ManagedRuntime, Schema, Stream } from "effect"
 import { describe, expect, it, onTestFinished } from "vitest"
-import * as Api from "../../src/index.js"
-import { connect, json } from "../../src/promise/index.js"
-import { serve } from "../entrances/Connected.js"
+import * as Api from "../../src/index.ts"
+import { connect, json } from "../../src/promise/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 /** Only a program without types can make most of these mistakes. */
 // oxlint-disable-next-line typescript/no-explicit-any

@@ -1,7 +1,7 @@
 /** Mistakes that only Effect allows. test/entrances/Calls.ts has those of all APIs. */
 import { Cause, Duration, Effect, Exit, Option, Schema } from "effect"
 import { assert, it } from "vitest"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache } from "../../src/index.ts"
 
 const run = <E>(test: Effect.Effect<void, E, RaftCache.RaftCache>) =>
   Effect.runPromise(Effect.provide(test, RaftCache.layerMemory))

@@ -1,7 +1,7 @@
 /** What a loading cache adds for Effect 4 to that of `raftcache/promise`. */
 import { Context, Deferred, Effect, Fiber, Metric, Redacted, Schema } from "effect"
 import { expect, it } from "vitest"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache } from "../../src/index.ts"
 
 const run = <E>(program: Effect.Effect<void, E, RaftCache.RaftCache>) =>
   Effect.runPromise(Effect.provide(program, RaftCache.layerMemory))

@@ -1,6 +1,6 @@
 import { Duration, Effect } from "effect"
 import { expect, it } from "vitest"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache } from "../../src/index.ts"
 
 it("a call has the errors of its loader, and takes durations", () =>
   Effect.gen(function*() {

@@ -6,9 +6,9 @@ import { readFileSync } from "node:fs"
 import { inspect } from "node:util"
 import { compileFunction } from "node:vm"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
-import { RaftCache } from "../../src/index.js"
-import { connect, openMemory } from "../../src/promise/index.js"
-import { serve } from "../entrances/Connected.js"
+import { RaftCache } from "../../src/index.ts"
+import { connect, openMemory } from "../../src/promise/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 interface Get {
   readonly prefix: string

@@ -1,9 +1,9 @@
 import { Clock, Effect, Layer } from "effect"
 import { it } from "vitest"
-import { RaftCache } from "../../src/index.js"
-import * as Calls from "../entrances/Calls.js"
-import { connects, serve } from "../entrances/Connected.js"
-import { withEntrance } from "./Entrance.js"
+import { RaftCache } from "../../src/index.ts"
+import * as Calls from "../entrances/Calls.ts"
+import { connects, serve } from "../entrances/Connected.ts"
+import { withEntrance } from "./Entrance.ts"
 
 const layerClient = Layer.unwrap(Clock.clockWith((clock) =>
   Effect.map(

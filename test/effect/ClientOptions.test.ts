@@ -3,8 +3,8 @@ import { Duration, Effect, Layer } from "effect"
 import { KeyValueStore } from "effect/persistence/KeyValueStore"
 import { Redis } from "effect/persistence/Redis"
 import { expect, it } from "vitest"
-import { layerKeyValueStore, layerRedis, Lease, RaftCache } from "../../src/index.js"
-import { freePorts } from "../process/Cluster.js"
+import { layerKeyValueStore, layerRedis, Lease, RaftCache } from "../../src/index.ts"
+import { freePorts } from "../process/Cluster.ts"
 
 const withStores = <E>(cache: Layer.Layer<RaftCache.RaftCache, E>) =>
   Effect.provide(

@@ -1,8 +1,8 @@
 /** What the layer of a client waits for when it closes. */
 import { Effect } from "effect"
 import { expect, it } from "vitest"
-import { RaftCache } from "../../src/index.js"
-import { serve } from "../entrances/Connected.js"
+import { RaftCache } from "../../src/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 const times = { ttl: "1 hour", staleFor: "1 day" } as const
 

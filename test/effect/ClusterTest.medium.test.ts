@@ -17,8 +17,8 @@ import { TestClock } from "effect/testing"
 import { watch } from "node:fs"
 import { mkdir, readFile } from "node:fs/promises"
 import { describe, expect, it, vi } from "vitest"
-import { RaftCache, StateMachine } from "../../src/index.js"
-import { ClusterTest } from "../../src/testing/effect/index.js"
+import { RaftCache, StateMachine } from "../../src/index.ts"
+import { ClusterTest } from "../../src/testing/effect/index.ts"
 
 const visit = RaftCache.RaftCache.use((cache) => cache.increment("visits"))
 

@@ -1,7 +1,7 @@
 import { Effect, Layer, ManagedRuntime, Option, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { assert, it } from "vitest"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache } from "../../src/index.ts"
 
 it("a direct read of Effect 4 is synchronous", async () => {
   // The clock stands still, so that no slice of direct reads ends on a slow machine.

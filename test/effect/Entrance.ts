@@ -2,8 +2,8 @@
 import { Layer } from "effect"
 import { Duration, Effect, Result, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { Keys, Lease, RaftCache } from "../../src/index.js"
-import * as Calls from "../entrances/Calls.js"
+import { Keys, Lease, RaftCache } from "../../src/index.ts"
+import * as Calls from "../entrances/Calls.ts"
 
 type Functions = Readonly<Record<string, unknown>>
 

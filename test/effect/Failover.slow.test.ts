@@ -5,10 +5,10 @@
 import { cpSync } from "node:fs"
 import { join } from "node:path"
 import { afterEach, assert, expect, it } from "vitest"
-import { installIn } from "../applications/ApplicationFolder.js"
-import { cleanUp, freePorts, Node, raftInfo, temporaryFolder } from "../process/Cluster.js"
-import { eventually } from "../process/Eventually.js"
-import { Program } from "../process/Program.js"
+import { installIn } from "../applications/ApplicationFolder.ts"
+import { cleanUp, freePorts, Node, raftInfo, temporaryFolder } from "../process/Cluster.ts"
+import { eventually } from "../process/Eventually.ts"
+import { Program } from "../process/Program.ts"
 
 const IDS = ["n1", "n2", "n3"]
 const A_WHILE = 10

@@ -19,10 +19,10 @@ import {
 import { KeyValueStore, PersistedQueue } from "effect/persistence"
 import { Rpc } from "effect/rpc"
 import { Activity, DurableClock, Workflow } from "effect/workflow"
-import { layerMessageStorage, layerRunnerStorage } from "../../src/adapters/effect/Cluster.js"
-import { layerKeyValueStore } from "../../src/adapters/effect/KeyValueStore.js"
-import { layerRedis } from "../../src/adapters/effect/Redis.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import { layerMessageStorage, layerRunnerStorage } from "../../src/adapters/effect/Cluster.ts"
+import { layerKeyValueStore } from "../../src/adapters/effect/KeyValueStore.ts"
+import { layerRedis } from "../../src/adapters/effect/Redis.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 const prefix = "cluster:"
 

@@ -1,8 +1,8 @@
 import { Clock, Deferred, Effect, Layer } from "effect"
 import { Redis } from "effect/persistence/Redis"
 import { expect, it } from "vitest"
-import { layerRedis, RaftCache } from "../../src/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import { layerRedis, RaftCache } from "../../src/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 
 it("an interrupted read does not delay the end of its client in an outage", () =>
   simulate({ nodes: 1, seed: 1 }, async (cluster) => {

@@ -1,6 +1,6 @@
 import { Deferred, Effect, Exit, Fiber, Layer, Option, Result, Scope } from "effect"
 import { assert, describe, it } from "vitest"
-import { Lease, RaftCache } from "../../src/index.js"
+import { Lease, RaftCache } from "../../src/index.ts"
 
 const run = <A, E>(program: Effect.Effect<A, E, RaftCache.RaftCache | Scope.Scope>) =>
   Effect.runPromise(Effect.scoped(Effect.provide(program, RaftCache.layerMemory)))

@@ -1,8 +1,8 @@
 /** The metrics of an embedded node. */
 import { Effect } from "effect"
 import { expect, it } from "vitest"
-import { RaftCache } from "../../src/index.js"
-import { samplesOf } from "../live/metrics/Samples.js"
+import { RaftCache } from "../../src/index.ts"
+import { samplesOf } from "../live/metrics/Samples.ts"
 
 it("the metrics are current each time", async () => {
   const program = Effect.gen(function*() {

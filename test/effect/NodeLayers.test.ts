@@ -4,11 +4,11 @@ import { Cause, Effect, Exit, Layer, Scheduler, Schema, Version } from "effect"
 import { existsSync } from "node:fs"
 import { join } from "node:path"
 import { vi } from "vitest"
-import { LocalStore } from "../../src/access/node/LocalStore.js"
-import { RaftCache, StateMachine } from "../../src/index.js"
-import { scheduler } from "../../src/live/ImmediateScheduler.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
-import { askSchedulersLate } from "../service/OtherEffect.js"
+import { LocalStore } from "../../src/access/node/LocalStore.ts"
+import { RaftCache, StateMachine } from "../../src/index.ts"
+import { scheduler } from "../../src/live/ImmediateScheduler.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
+import { askSchedulersLate } from "../service/OtherEffect.ts"
 
 const Counter = StateMachine.make({
   name: "counter",

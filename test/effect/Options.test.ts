@@ -3,9 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { assert, it, onTestFinished } from "vitest"
-import { RaftCache, RedisServer } from "../../src/index.js"
-import { serve } from "../entrances/Connected.js"
-import { freePorts } from "../process/Cluster.js"
+import { RaftCache, RedisServer } from "../../src/index.ts"
+import { serve } from "../entrances/Connected.ts"
+import { freePorts } from "../process/Cluster.ts"
 
 it.each<readonly [object, string]>([
   [{ Reads: "STALE", heartbeet: 20 }, `no option heartbeet. Did you mean "heartbeat"?`],

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "vitest"
-import { withApplication } from "../applications/ApplicationFolder.js"
+import { withApplication } from "../applications/ApplicationFolder.ts"
 
 const FILES = {
   "Counter.js": `

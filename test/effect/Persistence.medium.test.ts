@@ -5,8 +5,8 @@ import { KeyValueStore, toSchemaStore } from "effect/persistence/KeyValueStore"
 import { Redis, script } from "effect/persistence/Redis"
 import { TestClock } from "effect/testing"
 import { describe, expect, it, vi } from "vitest"
-import { layerKeyValueStore, layerRedis, RaftCache } from "../../src/index.js"
-import { serve } from "../entrances/Connected.js"
+import { layerKeyValueStore, layerRedis, RaftCache } from "../../src/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 type Services = Redis | KeyValueStore | RaftCache.RaftCache | Scope.Scope
 

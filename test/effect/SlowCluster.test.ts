@@ -1,6 +1,6 @@
 import { Effect, ManagedRuntime } from "effect"
 import { afterEach, expect, it, vi } from "vitest"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache } from "../../src/index.ts"
 import {
   millisOf,
   OPTIONS,
@@ -8,7 +8,7 @@ import {
   sleep,
   slowDown,
   withSlowWrites
-} from "../promise/SlowWrites.js"
+} from "../promise/SlowWrites.ts"
 
 afterEach(() => void vi.restoreAllMocks())
 

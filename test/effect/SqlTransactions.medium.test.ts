@@ -8,8 +8,8 @@ import { Deferred, Effect, Fiber, Option } from "effect"
 import * as Reactivity from "effect/reactivity/Reactivity"
 import { join } from "node:path"
 import { afterEach } from "vitest"
-import { Keys, RaftCache } from "../../src/index.js"
-import { cleanUp, temporaryFolder } from "../process/Cluster.js"
+import { Keys, RaftCache } from "../../src/index.ts"
+import { cleanUp, temporaryFolder } from "../process/Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -2,7 +2,7 @@
 import { Effect, Fiber, Layer, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { expect, it } from "vitest"
-import { RaftCache, StateMachine } from "../../src/index.js"
+import { RaftCache, StateMachine } from "../../src/index.ts"
 
 const Counter = StateMachine.make({
   name: "counter",

@@ -3,11 +3,11 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import * as Path from "node:path"
-import { RaftCache } from "../../src/index.js"
-import * as RedisClient from "../../src/live/RedisClient.js"
-import * as Certificates from "../live/Certificates.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
-import { freePorts } from "../process/Cluster.js"
+import { RaftCache } from "../../src/index.ts"
+import * as RedisClient from "../../src/live/RedisClient.ts"
+import * as Certificates from "../live/Certificates.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
+import { freePorts } from "../process/Cluster.ts"
 
 const HOST = "127.0.0.1"
 

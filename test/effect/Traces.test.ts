@@ -6,9 +6,9 @@ import { setImmediate } from "node:timers/promises"
 import { inspect } from "node:util"
 import { describe, expect, it, onTestFinished } from "vitest"
 
-import { Lease, RaftCache } from "../../src/index.js"
-import { connect, openMemory } from "../../src/promise/index.js"
-import { serve } from "../entrances/Connected.js"
+import { Lease, RaftCache } from "../../src/index.ts"
+import { connect, openMemory } from "../../src/promise/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 interface Request {
   readonly command: string

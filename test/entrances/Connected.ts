@@ -4,8 +4,8 @@
  */
 import { Clock, Context, Effect, Layer, ManagedRuntime, Option, References } from "effect"
 import { inject, onTestFinished } from "vitest"
-import * as MemoryNode from "../../src/cache/node/MemoryNode.js"
-import { RaftCache, RedisServer } from "../../src/index.js"
+import * as MemoryNode from "../../src/cache/node/MemoryNode.ts"
+import { RaftCache, RedisServer } from "../../src/index.ts"
 
 declare module "vitest" {
   interface ProvidedContext {

@@ -1,9 +1,9 @@
 import { it } from "@effect/vitest"
 import { expect } from "vitest"
-import { connect, openMemory } from "../../src/promise/index.js"
-import * as Calls from "./Calls.js"
-import { connects, serve } from "./Connected.js"
-import { withEntrance } from "./PromiseEntrance.js"
+import { connect, openMemory } from "../../src/promise/index.ts"
+import * as Calls from "./Calls.ts"
+import { connects, serve } from "./Connected.ts"
+import { withEntrance } from "./PromiseEntrance.ts"
 
 it("revisions have 16 digits in the project `restored`, and only there", async ({ task }) => {
   await using cache = await openMemory()

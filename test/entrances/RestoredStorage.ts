@@ -4,10 +4,10 @@
  * revisions and tokens have 16 digits. test/process/Restored.slow.test.ts uses the real commands.
  */
 import { Effect, Layer } from "effect"
-import * as IndexBump from "../../src/node/IndexBump.js"
-import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.js"
-import type { Snapshots } from "../../src/service/Storage.js"
-import { Storage } from "../../src/service/Storage.js"
+import * as IndexBump from "../../src/node/IndexBump.ts"
+import * as EphemeralStorage from "../../src/node/log/EphemeralStorage.ts"
+import type { Snapshots } from "../../src/service/Storage.ts"
+import { Storage } from "../../src/service/Storage.ts"
 
 const keepingFirst = (none: Snapshots): Snapshots => {
   let kept: ReadonlyArray<Uint8Array> | undefined

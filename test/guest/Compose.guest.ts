@@ -1,10 +1,10 @@
 /** deploy/compose.yaml and its recipes. Each test continues where the previous test has ended. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest"
-import { VERSION } from "../../src/live/Version.js"
-import { recipesOf } from "../process/deploy/Recipes.js"
-import { BACKUPS, FETCH_BACKUP, PRINT_LOGS, scheduleBackups, START_DOCKER } from "./Docker.js"
-import { Guest } from "./Guest.js"
-import { IN_PACKAGE } from "./Manual.js"
+import { VERSION } from "../../src/live/Version.ts"
+import { recipesOf } from "../process/deploy/Recipes.ts"
+import { BACKUPS, FETCH_BACKUP, PRINT_LOGS, scheduleBackups, START_DOCKER } from "./Docker.ts"
+import { Guest } from "./Guest.ts"
+import { IN_PACKAGE } from "./Manual.ts"
 
 const [up = "", tryIt = ""] = recipesOf("With Docker Compose")
 const [restore = "", inspect = "", recover = ""] = recipesOf("Disaster recovery with Compose")

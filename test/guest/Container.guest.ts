@@ -1,9 +1,9 @@
 /** The Dockerfile under Docker. Each test goes on where the one before has ended. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
-import { VERSION } from "../../src/live/Version.js"
-import { START_DOCKER } from "./Docker.js"
-import { Guest } from "./Guest.js"
-import { blocksOf, CLI, fill, IN_PACKAGE, MAKE_SECRETS } from "./Manual.js"
+import { VERSION } from "../../src/live/Version.ts"
+import { START_DOCKER } from "./Docker.ts"
+import { Guest } from "./Guest.ts"
+import { blocksOf, CLI, fill, IN_PACKAGE, MAKE_SECRETS } from "./Manual.ts"
 
 const FOR_GUEST = "--memory 256m --health-interval 45s --health-timeout 120s " +
   "--env RAFTCACHE_MAX_MEMORY_POLICY=allkeys-lru"

@@ -6,12 +6,12 @@ import * as fc from "fast-check"
 import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 import { afterAll, beforeAll, expect, it } from "vitest"
-import type { Node } from "../process/Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
-import { MAIN } from "../process/Program.js"
-import * as Conversations from "../redis/conversations/Conversation.js"
-import * as Differences from "../redis/conversations/Differences.js"
-import * as RandomConversation from "../redis/conversations/RandomConversation.js"
+import type { Node } from "../process/Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.ts"
+import { MAIN } from "../process/Program.ts"
+import * as Conversations from "../redis/conversations/Conversation.ts"
+import * as Differences from "../redis/conversations/Differences.ts"
+import * as RandomConversation from "../redis/conversations/RandomConversation.ts"
 
 const SAMPLES = { numRuns: 300, seed: 1 }
 

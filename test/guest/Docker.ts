@@ -1,6 +1,6 @@
 /** Commands that the tests of Docker and of Compose share. */
-import { recipesOf } from "../process/deploy/Recipes.js"
-import { IN_PACKAGE, TIMEOUTS } from "./Manual.js"
+import { recipesOf } from "../process/deploy/Recipes.ts"
+import { IN_PACKAGE, TIMEOUTS } from "./Manual.ts"
 
 /**
  * The guest cannot pull an image, so its own programs stand in for the base image, under the same

@@ -3,7 +3,7 @@
  * the manual, and runs two of the three nodes. Each test continues where the previous test has ended.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest"
-import { recipesOf } from "../process/deploy/Recipes.js"
+import { recipesOf } from "../process/deploy/Recipes.ts"
 import {
   BACKUP_JOB,
   BACKUPS,
@@ -11,9 +11,9 @@ import {
   PRINT_LOGS,
   scheduleBackups,
   START_DOCKER
-} from "./Docker.js"
-import { Guest } from "./Guest.js"
-import { CLI, IN_PACKAGE, MAKE_SECRETS } from "./Manual.js"
+} from "./Docker.ts"
+import { Guest } from "./Guest.ts"
+import { CLI, IN_PACKAGE, MAKE_SECRETS } from "./Manual.ts"
 
 const [install = ""] = recipesOf("In containers")
 const [stop = "", restore = "", recover = "", start = ""] = recipesOf(

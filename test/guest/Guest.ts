@@ -7,8 +7,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { connect } from "node:net"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { eventually } from "../process/Eventually.js"
-import { Program } from "../process/Program.js"
+import { eventually } from "../process/Eventually.ts"
+import { Program } from "../process/Program.ts"
 
 /** Emulation is some tens of times slower than the machine, which may be busy. */
 const PATIENCE_SECONDS = 600

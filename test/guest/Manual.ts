@@ -1,5 +1,5 @@
 /** What an operator types, word for word, but with 127.0.0.x in place of the addresses. */
-import { recipesOf } from "../process/deploy/Recipes.js"
+import { recipesOf } from "../process/deploy/Recipes.ts"
 
 export const blocksOf = (heading: string): ReadonlyArray<string> =>
   recipesOf(heading).map((code) => code.replaceAll("10.0.0.", "127.0.0."))

@@ -3,7 +3,7 @@
  * page cache and what its disks have not flushed, but tears no sector.
  */
 import { afterAll, assert, expect, it } from "vitest"
-import { Guest } from "./Guest.js"
+import { Guest } from "./Guest.ts"
 
 const FOLDERS = ["/ext4/always", "/ext4/everysec", "/xfs/always", "/xfs/everysec"]
 

@@ -1,7 +1,7 @@
 /** The systemd unit and its recipes. Each test goes on where the one before has ended. */
 import { execFileSync } from "node:child_process"
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest"
-import { Guest } from "./Guest.js"
+import { Guest } from "./Guest.ts"
 import {
   blocksOf,
   byHand,
@@ -11,7 +11,7 @@ import {
   MAKE_SECRETS,
   stopByHand,
   TIMEOUTS
-} from "./Manual.js"
+} from "./Manual.ts"
 
 const [UNIT, ENV] = ["/etc/systemd/system/raftcache.service", "/etc/raftcache/node.env"]
 const [DATA, PRIVATE] = ["/var/lib/raftcache", "/var/lib/private/raftcache"]

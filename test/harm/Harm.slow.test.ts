@@ -4,7 +4,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
 import * as Commits from "../Commits.mjs"
-import { runScript } from "../Script.js"
+import { runScript } from "../Script.ts"
 
 const ROW = "no fault | connect: script beside a server"
 const ONLY = ["--only", "^no fault . connect: script beside"]

@@ -3,8 +3,8 @@ import { once } from "node:events"
 import type { Server } from "node:https"
 import { createServer } from "node:https"
 import { WebSocketServer } from "ws"
-import { readControlFile } from "./Api.js"
-import type { Pod } from "./Pod.js"
+import { readControlFile } from "./Api.ts"
+import type { Pod } from "./Pod.ts"
 
 const [OUTPUT, ERRORS, STATUS, END_OF_INPUT] = [1, 2, 3, 255]
 

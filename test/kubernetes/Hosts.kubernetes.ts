@@ -1,6 +1,6 @@
 /** deploy/rescue.sh while hosts are down or tainted. */
 import { expect, it } from "vitest"
-import { APPLY, BACK_UP, RECOVER, RESTORE, retire, Site, START, STOP } from "./Site.js"
+import { APPLY, BACK_UP, RECOVER, RESTORE, retire, Site, START, STOP } from "./Site.ts"
 
 it("with one host down, a restore stops no node, but stop and start work", async () => {
   const site = await Site.installed()

@@ -1,8 +1,8 @@
 /** The manifests, and the recipes of the manual for members, volumes and backups. */
 import { readdirSync, writeFileSync } from "node:fs"
 import { describe, expect, it } from "vitest"
-import { recipesOf } from "../process/deploy/Recipes.js"
-import { APPLY, BACK_UP, INSTALL, RESTORE, Site, START, STOP, THREE } from "./Site.js"
+import { recipesOf } from "../process/deploy/Recipes.ts"
+import { APPLY, BACK_UP, INSTALL, RESTORE, Site, START, STOP, THREE } from "./Site.ts"
 
 const [replaceVolume = ""] = recipesOf("A pod that lost its volume")
 const [schedule = "", list = "", copy = ""] = recipesOf("Schedule backups on Kubernetes")

@@ -3,7 +3,7 @@
  */
 import { execSync } from "node:child_process"
 import { writeFileSync } from "node:fs"
-import type { Resource } from "./Api.js"
+import type { Resource } from "./Api.ts"
 
 /** The file is mounted, so it is overwritten in place. With a fixed size, it is never empty. */
 const HOSTS_BYTES = 2_048

@@ -4,13 +4,13 @@
  */
 import { spawn } from "node:child_process"
 import { fileURLToPath } from "node:url"
-import { formatAddress } from "../../src/service/Members.js"
-import { readDeployFile } from "../process/deploy/Recipes.js"
-import { Program } from "../process/Program.js"
-import type { Resource } from "./Api.js"
-import { api } from "./Api.js"
-import type { Kubelet } from "./Kubelet.js"
-import { USER, writeSecret } from "./Volumes.js"
+import { formatAddress } from "../../src/service/Members.ts"
+import { readDeployFile } from "../process/deploy/Recipes.ts"
+import { Program } from "../process/Program.ts"
+import type { Resource } from "./Api.ts"
+import { api } from "./Api.ts"
+import type { Kubelet } from "./Kubelet.ts"
+import { USER, writeSecret } from "./Volumes.ts"
 
 const CONTAINER = fileURLToPath(new URL("container.sh", import.meta.url))
 const BACK_OFF_MILLIS = 10_000

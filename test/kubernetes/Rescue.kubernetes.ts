@@ -1,6 +1,6 @@
 /** deploy/rescue.sh while all hosts are reachable. */
 import { describe, expect, it } from "vitest"
-import { recipesOf } from "../process/deploy/Recipes.js"
+import { recipesOf } from "../process/deploy/Recipes.ts"
 import {
   APPLY,
   BACK_UP,
@@ -12,7 +12,7 @@ import {
   START,
   STOP,
   THREE
-} from "./Site.js"
+} from "./Site.ts"
 
 describe("a restore", () => {
   it("keeps the old data, also when it is run twice, and can be undone", async () => {

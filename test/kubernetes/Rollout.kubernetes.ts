@@ -1,9 +1,9 @@
 /** deploy/rollout.sh, and the recipes that use it. */
 import { expect, it } from "vitest"
-import { VERSION } from "../../src/live/Version.js"
-import { recipesOf } from "../process/deploy/Recipes.js"
-import * as ReleasedProgram from "../process/ReleasedProgram.js"
-import { APPLY, RECOVER, Site, STOP, THREE } from "./Site.js"
+import { VERSION } from "../../src/live/Version.ts"
+import { recipesOf } from "../process/deploy/Recipes.ts"
+import * as ReleasedProgram from "../process/ReleasedProgram.ts"
+import { APPLY, RECOVER, Site, STOP, THREE } from "./Site.ts"
 
 const [rollOut = ""] = recipesOf("Roll out a change")
 const SCRIPT = "sh deploy/rollout.sh"

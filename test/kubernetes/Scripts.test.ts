@@ -2,8 +2,8 @@
 import { execFileSync, spawnSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { afterEach, describe, expect, it } from "vitest"
-import { cleanUp, temporaryFolder } from "../process/Cluster.js"
-import { readDeployFile } from "../process/deploy/Recipes.js"
+import { cleanUp, temporaryFolder } from "../process/Cluster.ts"
+import { readDeployFile } from "../process/deploy/Recipes.ts"
 
 afterEach(cleanUp)
 

@@ -2,10 +2,10 @@
 import { existsSync, writeFileSync } from "node:fs"
 import { basename } from "node:path"
 import { expect, it } from "vitest"
-import { recipesOf } from "../process/deploy/Recipes.js"
-import { api } from "./Api.js"
-import { INSPECT, retire, Site, STOP, THREE } from "./Site.js"
-import type { TopologyKey } from "./Volumes.js"
+import { recipesOf } from "../process/deploy/Recipes.ts"
+import { api } from "./Api.ts"
+import { INSPECT, retire, Site, STOP, THREE } from "./Site.ts"
+import type { TopologyKey } from "./Volumes.ts"
 
 const [recipe = "", grow = ""] = recipesOf("Hosts that are unreachable")
 const [release = "", bind = ""] = recipesOf("Bind a retired volume again")

@@ -1,7 +1,7 @@
 /** A provisioner of volumes that are local to a host, and the files of mounted Secrets. */
 import { chownSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs"
-import type { Resource } from "./Api.js"
-import { api, list } from "./Api.js"
+import type { Resource } from "./Api.ts"
+import { api, list } from "./Api.ts"
 
 export const USER = 1000
 const PROVISIONER = "local.test"

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
-import * as Command from "../../src/contract/Command.js"
-import { describe } from "../../src/kv/CommandText.js"
+import * as Command from "../../src/contract/Command.ts"
+import { describe } from "../../src/kv/CommandText.ts"
 
 it("names commands without values, and shows a key only on request and as text", () => {
   const calls = Array(10).fill(Command.words("set", "a\n\x1b", "secret"))

@@ -1,13 +1,13 @@
 /** Log entries that are applied in several steps. */
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Command from "../../src/contract/Command.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import * as Limits from "../../src/kv/Limits.js"
-import * as Machine from "../../src/kv/Machine.js"
-import * as Store from "../../src/kv/store/Store.js"
-import * as StoreDigest from "../../src/kv/store/StoreDigest.js"
-import { itHolds } from "../Properties.js"
+import * as Command from "../../src/contract/Command.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import * as Limits from "../../src/kv/Limits.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import * as Store from "../../src/kv/store/Store.ts"
+import * as StoreDigest from "../../src/kv/store/StoreDigest.ts"
+import { itHolds } from "../Properties.ts"
 
 type Line = ReadonlyArray<string>
 

@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../src/contract/Command.js"
-import type { Key } from "../../src/contract/Key.js"
-import * as Footprint from "../../src/kv/Footprint.js"
-import * as Machine from "../../src/kv/Machine.js"
-import { Store } from "../../src/kv/store/Store.js"
-import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
-import { application } from "../../src/sim/cache/CacheApplication.js"
-import * as Chooser from "../../src/sim/engine/Chooser.js"
-import { EPOCH_MILLIS } from "../../src/sim/engine/SimClock.js"
+import * as Command from "../../src/contract/Command.ts"
+import type { Key } from "../../src/contract/Key.ts"
+import * as Footprint from "../../src/kv/Footprint.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import * as FeatureLevel from "../../src/raft/FeatureLevel.ts"
+import { application } from "../../src/sim/cache/CacheApplication.ts"
+import * as Chooser from "../../src/sim/engine/Chooser.ts"
+import { EPOCH_MILLIS } from "../../src/sim/engine/SimClock.ts"
 
 const wordsOf = (line: string) => Command.words(...line.split(" "))
 const call = (line: string) => Command.encodeCall(wordsOf(line))

@@ -4,15 +4,15 @@
  * constants of Levels.ts, so that they also fail if a constant is changed.
  */
 import { describe, expect, it } from "vitest"
-import * as Command from "../../src/contract/Command.js"
-import { LEASE_LOST, NOT_UNDERSTOOD } from "../../src/contract/replies/ErrorTexts.js"
-import * as CommandTable from "../../src/kv/CommandTable.js"
-import { COSTS } from "./old/CostRules.js"
-import { DATA } from "./old/DataRules.js"
-import type { Rule } from "./old/Rule.js"
-import { FILL, Replica, SECRET, SETTINGS, TAKE } from "./old/Rule.js"
-import { SCRIPTS } from "./old/ScriptRules.js"
-import type { Shown } from "./types/Replica.js"
+import * as Command from "../../src/contract/Command.ts"
+import { LEASE_LOST, NOT_UNDERSTOOD } from "../../src/contract/replies/ErrorTexts.ts"
+import * as CommandTable from "../../src/kv/CommandTable.ts"
+import { COSTS } from "./old/CostRules.ts"
+import { DATA } from "./old/DataRules.ts"
+import type { Rule } from "./old/Rule.ts"
+import { FILL, Replica, SECRET, SETTINGS, TAKE } from "./old/Rule.ts"
+import { SCRIPTS } from "./old/ScriptRules.ts"
+import type { Shown } from "./types/Replica.ts"
 
 const PUT = { _tag: "Call", words: Command.words("set", "k", "v") } as const
 

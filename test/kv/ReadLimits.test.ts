@@ -1,15 +1,15 @@
 /** The limits on what one command reads (docs/limits.md), each tested at the limit and above it. */
 import { assert, describe, it } from "@effect/vitest"
-import * as Pattern from "../../src/base/bytes/Pattern.js"
-import * as Steps from "../../src/base/Steps.js"
-import * as Command from "../../src/contract/Command.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import { tooLong } from "../../src/contract/replies/Reply.js"
-import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.js"
-import * as CommandTable from "../../src/kv/CommandTable.js"
-import * as Limits from "../../src/kv/Limits.js"
-import * as Machine from "../../src/kv/Machine.js"
-import { Store } from "../../src/kv/store/Store.js"
+import * as Pattern from "../../src/base/bytes/Pattern.ts"
+import * as Steps from "../../src/base/Steps.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import { tooLong } from "../../src/contract/replies/Reply.ts"
+import { ReplyEncoder } from "../../src/contract/replies/ReplyEncoder.ts"
+import * as CommandTable from "../../src/kv/CommandTable.ts"
+import * as Limits from "../../src/kv/Limits.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
 
 type Line = ReadonlyArray<string | Uint8Array>
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest"
-import * as Command from "../../src/contract/Command.js"
-import * as Levels from "../../src/contract/Levels.js"
-import { NOT_UNDERSTOOD } from "../../src/contract/replies/ErrorTexts.js"
-import * as Machine from "../../src/kv/Machine.js"
-import { REMOVALS_LIMIT } from "../../src/kv/store/Expiry.js"
-import { reportedMillis } from "../../src/kv/store/LastReset.js"
-import { ScriptReplica } from "./scripts/ScriptReplica.js"
+import * as Command from "../../src/contract/Command.ts"
+import * as Levels from "../../src/contract/Levels.ts"
+import { NOT_UNDERSTOOD } from "../../src/contract/replies/ErrorTexts.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { REMOVALS_LIMIT } from "../../src/kv/store/Expiry.ts"
+import { reportedMillis } from "../../src/kv/store/LastReset.ts"
+import { ScriptReplica } from "./scripts/ScriptReplica.ts"
 
 const [NOW, DAY] = [1_000_000, 86_400_000]
 

@@ -3,10 +3,10 @@
  * and every kind of command in the log.
  */
 import * as fc from "fast-check"
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as Command from "../../src/contract/Command.js"
-import * as Key from "../../src/contract/Key.js"
-import type * as LeaseCommand from "../../src/contract/LeaseCommand.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as Key from "../../src/contract/Key.ts"
+import type * as LeaseCommand from "../../src/contract/LeaseCommand.ts"
 
 export const anyKey = fc.uint8Array({ maxLength: 300 }).map(Key.fromBytes)
 

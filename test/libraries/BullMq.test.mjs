@@ -2,8 +2,8 @@ import { FlowProducer, Queue, QueueEvents, Worker } from "bullmq"
 import { copyFileSync, symlinkSync } from "node:fs"
 import { join } from "node:path"
 import { assert, describe, it } from "vitest"
-import { temporaryFolder } from "../process/Cluster.js"
-import { Example, pathOf } from "../process/Example.js"
+import { temporaryFolder } from "../process/Cluster.ts"
+import { Example, pathOf } from "../process/Example.ts"
 import { allOf, closing, sharedCluster, until } from "./Failover.mjs"
 
 const start = sharedCluster()

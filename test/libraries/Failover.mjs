@@ -4,8 +4,8 @@
  */
 import { Redis } from "ioredis"
 import { afterAll, onTestFinished } from "vitest"
-import { cleanUp, Cluster } from "../process/Cluster.js"
-import { eventually } from "../process/Eventually.js"
+import { cleanUp, Cluster } from "../process/Cluster.ts"
+import { eventually } from "../process/Eventually.ts"
 
 const USERS = 5
 

@@ -2,7 +2,7 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process"
 import { join } from "node:path"
 import { afterEach, expect, it, onTestFinished } from "vitest"
-import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
+import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.ts"
 import { until } from "./Failover.mjs"
 
 afterEach(cleanUp)

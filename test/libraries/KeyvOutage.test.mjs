@@ -7,7 +7,7 @@ import { createServer } from "node:http"
 import { KeyvStore } from "raftcache/keyv"
 import { connect } from "raftcache/promise"
 import { expect, it } from "vitest"
-import { freePorts } from "../process/Cluster.js"
+import { freePorts } from "../process/Cluster.ts"
 import { closing } from "./Failover.mjs"
 
 const unreachable = async () => {

@@ -6,7 +6,7 @@ import { join } from "node:path"
 import { nextCache } from "raftcache/next"
 import { connect } from "raftcache/promise"
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest"
-import { cleanUp, Cluster } from "../process/Cluster.js"
+import { cleanUp, Cluster } from "../process/Cluster.ts"
 import { build, Instance, Source, until } from "./Site.mjs"
 
 const FOLDER = join(import.meta.dirname, "shop")

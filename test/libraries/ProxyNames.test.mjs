@@ -10,9 +10,9 @@ import { createServer } from "node:http"
 import { connect } from "node:net"
 import { join } from "node:path"
 import { afterEach, describe, expect, it, onTestFinished } from "vitest"
-import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.js"
-import { eventually } from "../process/Eventually.js"
-import { Program } from "../process/Program.js"
+import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.ts"
+import { eventually } from "../process/Eventually.ts"
+import { Program } from "../process/Program.ts"
 import { SHIPPED } from "./recipes/Haproxy.mjs"
 
 /** Each of three nodes is asked for three routes. */

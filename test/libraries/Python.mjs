@@ -1,8 +1,8 @@
 /** Installs the libraries of Python for the tests of one file. */
 import { join } from "node:path"
 import { beforeAll } from "vitest"
-import { temporaryFolder } from "../process/Cluster.js"
-import { Program } from "../process/Program.js"
+import { temporaryFolder } from "../process/Cluster.ts"
+import { Program } from "../process/Program.ts"
 import { install } from "./Venv.mjs"
 
 const INSTALL_MILLIS = 300_000

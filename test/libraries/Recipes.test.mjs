@@ -4,7 +4,7 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { isPermitted } from "../chaos/Unshare.mjs"
-import { cleanUp, temporaryFolder } from "../process/Cluster.js"
+import { cleanUp, temporaryFolder } from "../process/Cluster.ts"
 import * as Languages from "./recipes/Languages.mjs"
 import { LIMIT_MILLIS, run } from "./recipes/Run.mjs"
 

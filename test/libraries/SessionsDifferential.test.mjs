@@ -13,7 +13,7 @@ import { SessionStore } from "raftcache/session"
 import { Server } from "socket.io"
 import { io } from "socket.io-client"
 import { expect, it } from "vitest"
-import * as ReleasedProgram from "../process/ReleasedProgram.js"
+import * as ReleasedProgram from "../process/ReleasedProgram.ts"
 import { closing } from "./Failover.mjs"
 import { sequence, sharedNode } from "./SlowLink.mjs"
 

@@ -2,9 +2,9 @@
 import { connect } from "raftcache/promise"
 import { createClient } from "redis"
 import { afterAll } from "vitest"
-import * as PseudoRandom from "../../src/base/PseudoRandom.js"
-import { cleanUp, Cluster, freePorts } from "../process/Cluster.js"
-import { relay } from "../process/Relay.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
+import { cleanUp, Cluster, freePorts } from "../process/Cluster.ts"
+import { relay } from "../process/Relay.ts"
 import { closing } from "./Failover.mjs"
 
 const CALLS = 60

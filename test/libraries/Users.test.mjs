@@ -4,9 +4,9 @@ import { Redis } from "ioredis"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterEach, expect, it } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.js"
-import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
+import { connect } from "../../src/promise/index.ts"
+import { cleanUp, Cluster, temporaryFolder } from "../process/Cluster.ts"
+import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
 import { until } from "./Failover.mjs"
 
 afterEach(cleanUp)

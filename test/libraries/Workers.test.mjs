@@ -3,7 +3,7 @@
  * the client library that they share.
  */
 import { afterAll, assert, it } from "vitest"
-import { cleanUp, Cluster } from "../process/Cluster.js"
+import { cleanUp, Cluster } from "../process/Cluster.ts"
 import { until } from "./Failover.mjs"
 import { installed } from "./Python.mjs"
 

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
-import * as Alarms from "../../src/live/Alarms.js"
-import { Node } from "../../src/node/Node.js"
-import { fakeNode, QUIET } from "../node/Fakes.js"
+import * as Alarms from "../../src/live/Alarms.ts"
+import { Node } from "../../src/node/Node.ts"
+import { fakeNode, QUIET } from "../node/Fakes.ts"
 
 /** The log of a node that reports these statuses, and then nothing unusual. */
 const logOf = (statuses: Array<object>, isFull = () => false, meters = {}) =>

@@ -7,7 +7,7 @@ import { execFileSync } from "node:child_process"
 import { generateKeyPairSync, randomInt } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import { isInstalled } from "../Installed.js"
+import { isInstalled } from "../Installed.ts"
 
 export const hasOpenssl = isInstalled("openssl")
 

@@ -3,9 +3,9 @@ import { Effect, Logger } from "effect"
 import { closeSync, openSync, readFileSync } from "node:fs"
 import { syncBuiltinESMExports } from "node:module"
 import Threads from "node:worker_threads"
-import * as DiskThread from "../../src/live/DiskThread.js"
-import * as SystemError from "../../src/live/SystemError.js"
-import { temporaryFolder } from "./TemporaryFolder.js"
+import * as DiskThread from "../../src/live/DiskThread.ts"
+import * as SystemError from "../../src/live/SystemError.ts"
+import { temporaryFolder } from "./TemporaryFolder.ts"
 
 const opened = (path: string) =>
   Effect.acquireRelease(

@@ -2,7 +2,7 @@
  * A process for tests that kill it: locks the given folder, prints "held" and waits.
  */
 import { Effect } from "effect"
-import * as FolderLock from "../../src/live/FolderLock.js"
+import * as FolderLock from "../../src/live/FolderLock.ts"
 
 FolderLock.acquire(process.argv[2]!).pipe(
   Effect.andThen(Effect.sync(() => process.stdout.write("held\n"))),

@@ -8,10 +8,10 @@ import * as FileSystem from "node:fs/promises"
 import * as Net from "node:net"
 import * as Path from "node:path"
 import { fileURLToPath } from "node:url"
-import * as FolderLock from "../../src/live/FolderLock.js"
-import * as StorageFailure from "../../src/node/log/StorageFailure.js"
-import { isInstalled } from "../Installed.js"
-import { temporaryFolder } from "./TemporaryFolder.js"
+import * as FolderLock from "../../src/live/FolderLock.ts"
+import * as StorageFailure from "../../src/node/log/StorageFailure.ts"
+import { isInstalled } from "../Installed.ts"
+import { temporaryFolder } from "./TemporaryFolder.ts"
 
 /** Tries to lock the folder. Returns the result, and an effect that releases the lock. */
 const hold = (folder: string) =>

@@ -1,8 +1,8 @@
 import { assert, beforeEach, describe, it, vi } from "@effect/vitest"
 import { Effect, Fiber, Scheduler } from "effect"
-import * as ImmediateScheduler from "../../src/live/ImmediateScheduler.js"
-import * as SystemTime from "../../src/live/SystemTime.js"
-import * as Background from "../../src/service/Background.js"
+import * as ImmediateScheduler from "../../src/live/ImmediateScheduler.ts"
+import * as SystemTime from "../../src/live/SystemTime.ts"
+import * as Background from "../../src/service/Background.ts"
 
 /** Longer than the time limit of a turn. */
 const LONG_MILLIS = 5

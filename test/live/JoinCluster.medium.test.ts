@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, References } from "effect"
 import { TestClock } from "effect/testing"
 import * as Net from "node:net"
-import * as JoinCluster from "../../src/live/JoinCluster.js"
+import * as JoinCluster from "../../src/live/JoinCluster.ts"
 
 const self = { id: "n4", host: "127.0.0.1", port: 7104 }
 

@@ -3,12 +3,12 @@ import { Effect, Fiber, Layer } from "effect"
 import { statSync } from "node:fs"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"
-import * as NodeDisk from "../../src/live/NodeDisk.js"
-import { Disk } from "../../src/service/Disk.js"
-import { Storage } from "../../src/service/Storage.js"
-import * as StorageContract from "../node/log/StorageContract.js"
-import * as DiskContract from "../sim/disk/DiskContract.js"
-import { temporaryFolder } from "./TemporaryFolder.js"
+import * as NodeDisk from "../../src/live/NodeDisk.ts"
+import { Disk } from "../../src/service/Disk.ts"
+import { Storage } from "../../src/service/Storage.ts"
+import * as StorageContract from "../node/log/StorageContract.ts"
+import * as DiskContract from "../sim/disk/DiskContract.ts"
+import { temporaryFolder } from "./TemporaryFolder.ts"
 
 DiskContract.contract("a folder", Effect.map(temporaryFolder, NodeDisk.layer))
 

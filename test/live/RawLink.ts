@@ -1,12 +1,12 @@
 /** A client that speaks connect/Protocol.ts by hand, over a real link. */
 import { Effect } from "effect"
-import type { Asked, Told } from "../../src/connect/Protocol.js"
-import * as Protocol from "../../src/connect/Protocol.js"
-import * as ClientCommand from "../../src/contract/ClientCommand.js"
-import * as Command from "../../src/contract/Command.js"
-import * as Key from "../../src/contract/Key.js"
-import * as RedisLinks from "../../src/live/RedisLinks.js"
-import type { ClientNetwork, Link, LinkFailure } from "../../src/service/ClientNetwork.js"
+import type { Asked, Told } from "../../src/connect/Protocol.ts"
+import * as Protocol from "../../src/connect/Protocol.ts"
+import * as ClientCommand from "../../src/contract/ClientCommand.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as Key from "../../src/contract/Key.ts"
+import * as RedisLinks from "../../src/live/RedisLinks.ts"
+import type { ClientNetwork, Link, LinkFailure } from "../../src/service/ClientNetwork.ts"
 
 const SECRET = "s".repeat(ClientCommand.SECRET_BYTES)
 

@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { once } from "node:events"
 import * as Net from "node:net"
-import * as RedisClient from "../../src/live/RedisClient.js"
+import * as RedisClient from "../../src/live/RedisClient.ts"
 
 /** A server that knows no users, like Redis 5, and answers anything else with a large number. */
 const oldRedis = Effect.acquireRelease(

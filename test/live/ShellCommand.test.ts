@@ -1,10 +1,10 @@
 /** The commands that messages offer for copying. */
 import { afterEach, describe, expect, it, vi } from "@effect/vitest"
 import { execSync } from "node:child_process"
-import * as Recover from "../../src/cli/Recover.js"
-import * as ShellCommand from "../../src/live/ShellCommand.js"
-import type { DataFolder } from "../../src/node/log/DataFolder.js"
-import { replayLines } from "../../src/testing/FailureReport.js"
+import * as Recover from "../../src/cli/Recover.ts"
+import * as ShellCommand from "../../src/live/ShellCommand.ts"
+import type { DataFolder } from "../../src/node/log/DataFolder.ts"
+import { replayLines } from "../../src/testing/FailureReport.ts"
 
 const pretend = (platform: NodeJS.Platform) =>
   vi.spyOn(process, "platform", "get").mockReturnValue(platform)

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
-import * as StartProgress from "../../src/live/StartProgress.js"
-import { Node } from "../../src/node/Node.js"
+import * as StartProgress from "../../src/live/StartProgress.ts"
+import { Node } from "../../src/node/Node.ts"
 
 /** A follower whose log ends at entry 100. `opened` tells that it has read its data folder. */
 const starting = Effect.gen(function*() {

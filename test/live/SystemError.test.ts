@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as SystemError from "../../src/live/SystemError.js"
-import type { DiskError } from "../../src/service/Disk.js"
+import * as SystemError from "../../src/live/SystemError.ts"
+import type { DiskError } from "../../src/service/Disk.ts"
 
 describe("an error of the operating system", () => {
   it.each<[string | undefined, DiskError["reason"]]>([

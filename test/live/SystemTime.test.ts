@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { AsyncLocalStorage } from "node:async_hooks"
-import * as AsyncContext from "../../src/live/AsyncContext.js"
-import * as SystemTime from "../../src/live/SystemTime.js"
-import { aliveAfterCollection } from "../Garbage.js"
+import * as AsyncContext from "../../src/live/AsyncContext.ts"
+import * as SystemTime from "../../src/live/SystemTime.ts"
+import { aliveAfterCollection } from "../Garbage.ts"
 
 const storage = new AsyncLocalStorage<object>()
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import * as TextInput from "../../src/live/TextInput.js"
+import * as TextInput from "../../src/live/TextInput.ts"
 
 const TEXT = "pässword\t🔑\r\n"
 

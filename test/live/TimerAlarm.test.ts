@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as TimerAlarm from "../../src/live/TimerAlarm.js"
-import { until } from "../Turn.js"
+import * as TimerAlarm from "../../src/live/TimerAlarm.ts"
+import { until } from "../Turn.ts"
 
 const make = Effect.gen(function*() {
   const rung = { count: 0 }

@@ -1,7 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Logger, References } from "effect"
 import { TestClock } from "effect/testing"
-import * as Warnings from "../../src/live/Warnings.js"
+import * as Warnings from "../../src/live/Warnings.ts"
 
 it.effect("a warning is repeated at most once per interval, with a count of the others", () => {
   const lines: Array<string> = []

@@ -8,11 +8,11 @@ import FileSystem from "node:fs"
 import { syncBuiltinESMExports } from "node:module"
 import Net from "node:net"
 import * as Path from "node:path"
-import * as FolderLock from "../../src/live/FolderLock.js"
-import * as NodeDisk from "../../src/live/NodeDisk.js"
-import * as StorageContract from "../node/log/StorageContract.js"
-import * as DiskContract from "../sim/disk/DiskContract.js"
-import { temporaryFolder } from "./TemporaryFolder.js"
+import * as FolderLock from "../../src/live/FolderLock.ts"
+import * as NodeDisk from "../../src/live/NodeDisk.ts"
+import * as StorageContract from "../node/log/StorageContract.ts"
+import * as DiskContract from "../sim/disk/DiskContract.ts"
+import { temporaryFolder } from "./TemporaryFolder.ts"
 
 const errorOf = (code: string) => Object.assign(new Error(code), { code })
 

@@ -3,9 +3,9 @@
  * and then take its latency. All times are in seconds.
  */
 import { Context, Effect, Layer } from "effect"
-import { Disk } from "../../src/service/Disk.js"
-import * as DiskLayer from "../../src/sim/disk/DiskLayer.js"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
+import { Disk } from "../../src/service/Disk.ts"
+import * as DiskLayer from "../../src/sim/disk/DiskLayer.ts"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
 
 export interface Speed {
   readonly bytesPerSecond?: number

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import { measure } from "./Loads.js"
+import { measure } from "./Loads.ts"
 
 const SEED = 1
 

@@ -1,8 +1,8 @@
 /** Clients that enter at the Redis server, which decides whether they are bulk loads. */
-import * as Replies from "../../src/sim/redis/Replies.js"
-import type { LoadCluster } from "./LoadCluster.js"
-import type { Call } from "./Writers.js"
-import { record } from "./Writers.js"
+import * as Replies from "../../src/sim/redis/Replies.ts"
+import type { LoadCluster } from "./LoadCluster.ts"
+import type { Call } from "./Writers.ts"
+import { record } from "./Writers.ts"
 
 /** What one read of a socket returns at most. */
 const PIECE_BYTES = 64 << 10

@@ -3,14 +3,14 @@
  * Redis server does.
  */
 import { Clock, Deferred, Effect } from "effect"
-import * as LeaseKeeper from "../../src/access/leases/LeaseKeeper.js"
-import * as Client from "../../src/connect/client/Client.js"
-import * as Command from "../../src/contract/Command.js"
-import * as LeaseNames from "../../src/contract/LeaseNames.js"
-import { Sender } from "../../src/node/requests/Sender.js"
-import { REQUEST_TIMEOUT_MILLIS } from "../../src/service/RequestRules.js"
-import { range } from "../../src/sim/faults/SwarmFamily.js"
-import type { LoadCluster } from "./LoadCluster.js"
+import * as LeaseKeeper from "../../src/access/leases/LeaseKeeper.ts"
+import * as Client from "../../src/connect/client/Client.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as LeaseNames from "../../src/contract/LeaseNames.ts"
+import { Sender } from "../../src/node/requests/Sender.ts"
+import { REQUEST_TIMEOUT_MILLIS } from "../../src/service/RequestRules.ts"
+import { range } from "../../src/sim/faults/SwarmFamily.ts"
+import type { LoadCluster } from "./LoadCluster.ts"
 
 export const [KB, MB] = [1e3, 1e6]
 export const VALUE_BYTES = 100 * KB

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { HashMap, Option, Result } from "effect"
 import { runInNewContext } from "node:vm"
-import { copy } from "../../src/machine/DefensiveCopies.js"
+import { copy } from "../../src/machine/DefensiveCopies.ts"
 
 const make = () => ({
   list: [{ count: 1 }],

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
-import { rulesOf } from "../../src/effect/Rules.js"
-import * as StateMachine from "../../src/effect/StateMachine.js"
-import * as LogCommand from "../../src/machine/LogCommand.js"
-import { Replica, Unsupported } from "../../src/machine/Replica.js"
+import { rulesOf } from "../../src/effect/Rules.ts"
+import * as StateMachine from "../../src/effect/StateMachine.ts"
+import * as LogCommand from "../../src/machine/LogCommand.ts"
+import { Replica, Unsupported } from "../../src/machine/Replica.ts"
 
 /** Version 2 can also clear the list. */
 const make = (version: number) => {

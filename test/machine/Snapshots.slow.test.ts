@@ -1,8 +1,8 @@
 import { assert, it } from "@effect/vitest"
 import { Deferred, Effect, Exit, Layer, Logger, Schema } from "effect"
-import * as StateMachine from "../../src/effect/StateMachine.js"
-import { freePort } from "../live/tcp/RawPeer.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
+import * as StateMachine from "../../src/effect/StateMachine.ts"
+import { freePort } from "../live/tcp/RawPeer.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
 
 const Lowest = StateMachine.make({
   name: "lowest",

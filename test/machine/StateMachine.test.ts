@@ -2,10 +2,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { join } from "node:path"
-import * as StateMachine from "../../src/effect/StateMachine.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
-import { PATIENT } from "../Patient.js"
-import { freePorts } from "../process/Cluster.js"
+import * as StateMachine from "../../src/effect/StateMachine.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
+import { PATIENT } from "../Patient.ts"
+import { freePorts } from "../process/Cluster.ts"
 
 const Add = Schema.Struct({ add: Schema.Int })
 

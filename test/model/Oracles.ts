@@ -1,10 +1,10 @@
 /** Judges a round by docs/consistency.md, docs/connect.md and docs/guides/keys-and-values.md. */
 import { inspect, isDeepStrictEqual } from "node:util"
-import { RaftCacheError } from "../../src/promise/index.js"
-import type { Fault } from "../../src/testing/promise/index.js"
-import type { State } from "./Methods.js"
-import type { Call, Round } from "./Workload.js"
-import { revisionIn } from "./Workload.js"
+import { RaftCacheError } from "../../src/promise/index.ts"
+import type { Fault } from "../../src/testing/promise/index.ts"
+import type { State } from "./Methods.ts"
+import type { Call, Round } from "./Workload.ts"
+import { revisionIn } from "./Workload.ts"
 
 /** One turn of the event loop, in virtual time. */
 const AT_ONCE_MILLIS = 1

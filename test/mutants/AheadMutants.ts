@@ -1,5 +1,5 @@
 /** Bugs of nodes that apply committed entries before their own fsync (`Limits.aheadBytes`). */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const DURABILITY = "raft/Durability.ts"
 const AHEAD = "raft/replication/ApplyAhead.ts"

@@ -1,5 +1,5 @@
 /** Bugs by which a load outlives its call, or a refresh is lost with its process. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

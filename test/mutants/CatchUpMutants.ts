@@ -1,5 +1,5 @@
 /** Bugs in how a leader serves followers that are behind or far away. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,5 +1,5 @@
 /** Bugs in what makes a hit of `cached`, and the read of a session, cheap. */
-import type { Mutant, NamedTest } from "./Mutant.js"
+import type { Mutant, NamedTest } from "./Mutant.ts"
 
 const HEADS: NamedTest = {
   file: "access/loading/Envelope.test.ts",

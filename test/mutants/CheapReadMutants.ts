@@ -1,5 +1,5 @@
 /** Reads without a log entry, rounds that go only to a majority, and the fast paths of a read. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const narrow = (name: string) => ({ file: "raft/reads/NarrowRounds.test.ts", name })
 

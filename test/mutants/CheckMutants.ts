@@ -1,5 +1,5 @@
 /** Bugs in the checks of clocks, replicas and files (ADR 44). */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

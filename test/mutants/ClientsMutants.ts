@@ -1,7 +1,7 @@
 /**
  * Bugs in sessions, replies, and the shell around the Raft core.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

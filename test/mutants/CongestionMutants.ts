@@ -1,5 +1,5 @@
 /** Bugs that show on slow links. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const inCore = (name: string) => ({ file: "raft/replication/Congestion.test.ts", name })
 const inCluster = (name: string) => ({ file: "node/Congestion.slow.test.ts", name })

@@ -1,5 +1,5 @@
 /** Bugs in the dry runs of `connect` (docs/adr/0057-dry-runs.md). */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const CLIENT = "connect/client/Writes.ts"
 const SERVER = "connect/server/DryWrites.ts"

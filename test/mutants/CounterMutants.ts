@@ -1,5 +1,5 @@
 /** Counters of the Raft core that differ from the lists that they sum up. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,5 +1,5 @@
 /** Bugs that mix up databases, or forget those other than 0. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const of =
   (application: "redis" | "types") =>

@@ -1,5 +1,5 @@
 /** Dry runs that change a replica, reply otherwise than an entry, or take long (kv/DryRun.ts). */
-import type { Mutant, NamedTest } from "./Mutant.js"
+import type { Mutant, NamedTest } from "./Mutant.ts"
 
 const example = (name: string): NamedTest => ({ file: "kv/dry/GivingUp.test.ts", name })
 

@@ -1,7 +1,7 @@
 /**
  * Bugs in durability: in the Raft core, in the write-ahead log, and between them.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,7 +1,7 @@
 /**
  * Bugs in feature levels, which make replicas of different versions diverge.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

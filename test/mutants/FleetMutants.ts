@@ -1,5 +1,5 @@
 /** Bugs in the table of clients, the client and `cached`. They show in the application "clients". */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const own = (id: string, title: string, file: string, find: string, replace: string): Mutant => ({
   id,

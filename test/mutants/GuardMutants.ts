@@ -1,5 +1,5 @@
 /** Bugs in the guards of a node: its bounds, its deadlines, and what it tells its core. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

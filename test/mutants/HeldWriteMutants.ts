@@ -1,5 +1,5 @@
 /** Bugs in the writes that are held for a dry run (docs/adr/0057-dry-runs.md). */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const own = (
   id: string,

@@ -1,7 +1,7 @@
 /**
  * Bugs in the leases of applications, and in values that are computed once for all processes.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const own = (
   id: string,

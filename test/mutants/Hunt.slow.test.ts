@@ -1,10 +1,10 @@
 import { assert, describe, expect, it } from "@effect/vitest"
 import { join } from "node:path"
-import type { Options } from "./Hunt.js"
-import { hunt } from "./Hunt.js"
-import type { Mutant } from "./Mutant.js"
-import { mutants } from "./Mutants.js"
-import { withSimulator } from "./Simulator.js"
+import type { Options } from "./Hunt.ts"
+import { hunt } from "./Hunt.ts"
+import type { Mutant } from "./Mutant.ts"
+import { mutants } from "./Mutants.ts"
+import { withSimulator } from "./Simulator.ts"
 
 const root = join(import.meta.dirname, "../..")
 

@@ -2,9 +2,9 @@
  * Hunts a mutant: lets the simulator run seeds until a run violates an invariant. A seed means
  * another run after almost any change of the program, so none is saved.
  */
-import type { Mutant } from "./Mutant.js"
-import type { Finding, Run, Simulator } from "./Simulator.js"
-import { withSimulator } from "./Simulator.js"
+import type { Mutant } from "./Mutant.ts"
+import type { Finding, Run, Simulator } from "./Simulator.ts"
+import { withSimulator } from "./Simulator.ts"
 
 /** A search runs the seeds from 1 to this one. */
 export const SEEDS = 500

@@ -1,7 +1,7 @@
 /**
  * Bugs in leader leases, by which a leader serves reads without contacting other nodes.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,6 +1,6 @@
 import { afterEach, assert, describe, expect, it, vi } from "@effect/vitest"
-import { judge, main, shuffled, summarize } from "./Main.js"
-import { mutants } from "./Mutants.js"
+import { judge, main, shuffled, summarize } from "./Main.ts"
+import { mutants } from "./Mutants.ts"
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -1,7 +1,7 @@
 /**
  * Bugs in membership changes. not-found.md lists single edits that violate no invariant.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,5 +1,5 @@
 /** Bugs in the public client, which the comparison with a model finds (test/model). */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const test = {
   file: "model/Client.medium.test.ts",

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import type { ApplicationName } from "../../src/sim/faults/Scenario.js"
+import type { ApplicationName } from "../../src/sim/faults/Scenario.ts"
 
 export interface Mutant {
   /** Unique: a letter and a number. */

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { transformSync } from "esbuild"
 import { join } from "node:path"
-import * as Mutant from "./Mutant.js"
-import { mutants } from "./Mutants.js"
+import * as Mutant from "./Mutant.ts"
+import { mutants } from "./Mutants.ts"
 
 const root = join(import.meta.dirname, "../..")
 

@@ -1,5 +1,5 @@
 /** Bugs of a node whose event loop is often late. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

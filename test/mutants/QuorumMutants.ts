@@ -2,7 +2,7 @@
  * Wrong majorities: in each place that asks for one, learners count, or one half of a joint
  * configuration is forgotten. "Learners count for commits" is in MembershipMutants.ts.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 interface Place {
   readonly when: string

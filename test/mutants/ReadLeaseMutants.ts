@@ -2,7 +2,7 @@
  * Bugs in read leases, by which followers serve reads without contacting other nodes, and in the
  * choice of the keys that may be read while entries wait to be applied.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,7 +1,7 @@
 /**
  * Bugs in reads, which do not pass through the log.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,5 +1,5 @@
 /** Edits that undo a fix of this project. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,7 +1,7 @@
 /**
  * Bugs in what a node does after a power cut if logs are synced once a second.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,7 +1,7 @@
 /**
  * More slips (SlipMutants.ts): in reads, writes, leadership transfers and membership changes.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const reads: ReadonlyArray<Mutant> = [
   {

@@ -1,7 +1,7 @@
 /**
  * Bugs in how nodes recognise a peer that runs on an old copy of its data folder.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

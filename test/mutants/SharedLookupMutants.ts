@@ -1,5 +1,5 @@
 /** Bugs in the lookups of a client that share a message. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const CLIENT = "connect/client/SharedLookups.ts"
 const NODE = "connect/server/SharedLookups.ts"

@@ -2,9 +2,9 @@
  * Slips: bugs that a maintainer could introduce by mistake, written without knowledge of the
  * simulator. Those that are harmless are left out (not-found.md).
  */
-import type { Mutant } from "./Mutant.js"
-import { mutants as requests } from "./RequestSlipMutants.js"
-import { mutants as storage } from "./StorageSlipMutants.js"
+import type { Mutant } from "./Mutant.ts"
+import { mutants as requests } from "./RequestSlipMutants.ts"
+import { mutants as storage } from "./StorageSlipMutants.ts"
 
 /** Mutants that the first version of the simulator did not find. */
 const missedBefore: ReadonlyArray<Mutant> = [

@@ -1,5 +1,5 @@
 /** Bugs of `cached` on a cluster whose writes are slow. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -2,7 +2,7 @@
  * Bugs in snapshots: their contents, their transfer, log compaction, and the log after an installed
  * snapshot.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

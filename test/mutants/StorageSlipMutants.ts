@@ -1,5 +1,5 @@
 /** More slips (SlipMutants.ts): in durability and snapshots. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const durability: ReadonlyArray<Mutant> = [
   {

@@ -1,7 +1,7 @@
 /**
  * Bugs in the key-value store.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const own = (
   id: string,

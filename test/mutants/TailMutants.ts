@@ -1,5 +1,5 @@
 /** Bugs in unloading entries of the log, and in reading them back (ADR 42). */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

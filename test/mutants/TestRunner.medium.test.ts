@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { join } from "node:path"
-import { mutants } from "./Mutants.js"
-import { withTestRunner } from "./TestRunner.js"
+import { mutants } from "./Mutants.ts"
+import { withTestRunner } from "./TestRunner.ts"
 
 const root = join(import.meta.dirname, "../..")
 

@@ -6,8 +6,8 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import type { TestModule } from "vitest/node"
 import { createVitest } from "vitest/node"
-import type { Mutant, NamedTest } from "./Mutant.js"
-import { edited } from "./Mutant.js"
+import type { Mutant, NamedTest } from "./Mutant.ts"
+import { edited } from "./Mutant.ts"
 
 export type Result =
   | { readonly _tag: "Passed" }

@@ -1,7 +1,7 @@
 /**
  * Bugs in leadership transfers.
  */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,5 +1,5 @@
 /** Bugs in undoing a script and in deciding a long one: each breaks one rule of ADR 37. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const own = (id: string, title: string, file: string, find: string, replace: string): Mutant => ({
   id,

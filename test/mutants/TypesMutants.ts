@@ -1,5 +1,5 @@
 /** Bugs in the table of scripts, and in the snapshots of lists, sets, sorted sets and streams. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const own = (id: string, title: string, file: string, find: string, replace: string): Mutant => ({
   id,

@@ -1,5 +1,5 @@
 /** Bugs in the windows of clients and nodes, and in the renewals of leases that pass them. */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 export const mutants: ReadonlyArray<Mutant> = [
   {

@@ -1,5 +1,5 @@
 /** Bugs in the waiters of blocking commands. They show in the application "types". */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const own = (id: string, title: string, find: string, replace: string): Mutant => ({
   id,

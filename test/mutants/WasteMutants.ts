@@ -1,5 +1,5 @@
 /** Bugs that only waste resources. Every answer stays right, so only counts find them (test/budgets). */
-import type { Mutant } from "./Mutant.js"
+import type { Mutant } from "./Mutant.ts"
 
 const withLoad = (load: string) => ({ file: "budgets/Node.medium.test.ts", name: `with ${load}` })
 

@@ -1,9 +1,9 @@
 import { assert, it } from "@effect/vitest"
 import { Cause, Effect, Logger } from "effect"
-import * as Assertions from "../../src/raft/Assertions.js"
-import type * as Raft from "../../src/raft/Raft.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, set } from "./TestCluster.js"
+import * as Assertions from "../../src/raft/Assertions.ts"
+import type * as Raft from "../../src/raft/Raft.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, set } from "./TestCluster.ts"
 
 it.effect("a node whose core breaks an invariant stops before it stores or sends anything", () =>
   Effect.gen(function*() {

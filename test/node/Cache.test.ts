@@ -1,10 +1,10 @@
 import { expect, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import * as LocalStore from "../../src/access/node/LocalStore.js"
-import * as Command from "../../src/contract/Command.js"
-import * as Key from "../../src/contract/Key.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import * as StateMachine from "../../src/service/StateMachine.js"
+import * as LocalStore from "../../src/access/node/LocalStore.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as Key from "../../src/contract/Key.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import * as StateMachine from "../../src/service/StateMachine.ts"
 
 layer(LocalStore.layer())("the cache", (it) => {
   it.effect("contains what its node applies from the log", () =>

@@ -5,11 +5,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import type { Limits } from "../../src/raft/State.js"
-import { defaultLimits } from "../../src/raft/State.js"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, set } from "./TestCluster.js"
+import type { Limits } from "../../src/raft/State.ts"
+import { defaultLimits } from "../../src/raft/State.ts"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, set } from "./TestCluster.ts"
 
 const KEYS = 40
 const VALUE = "x".repeat(1_000)

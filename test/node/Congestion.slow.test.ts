@@ -1,10 +1,10 @@
 /** Unless a test says otherwise, three nodes have links of 2.5 MB/s, and values have 100 KB. */
 import { describe, expect, it } from "@effect/vitest"
-import type { TransferOutcome } from "../../src/node/Node.js"
-import { STOP_GRACE_MILLIS } from "../../src/node/NodeProgram.js"
-import { turn } from "../Turn.js"
-import type { Options } from "./SlowLinks.js"
-import { KB, leads, links, MB, SlowLinks } from "./SlowLinks.js"
+import type { TransferOutcome } from "../../src/node/Node.ts"
+import { STOP_GRACE_MILLIS } from "../../src/node/NodeProgram.ts"
+import { turn } from "../Turn.ts"
+import type { Options } from "./SlowLinks.ts"
+import { KB, leads, links, MB, SlowLinks } from "./SlowLinks.ts"
 
 const UNHARMED = { elections: 0, failedWrites: 0, failedReads: 0 }
 

@@ -6,13 +6,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import * as fc from "fast-check"
-import type { Persist } from "../../src/raft/Action.js"
-import type { Recovered } from "../../src/service/Storage.js"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
-import { runs } from "../Long.js"
-import { turn } from "../Turn.js"
-import { attempt } from "./log/LogOnMemory.js"
-import { entry, persist } from "./log/StorageContract.js"
+import type { Persist } from "../../src/raft/Action.ts"
+import type { Recovered } from "../../src/service/Storage.ts"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
+import { runs } from "../Long.ts"
+import { turn } from "../Turn.ts"
+import { attempt } from "./log/LogOnMemory.ts"
+import { entry, persist } from "./log/StorageContract.ts"
 
 type State = Pick<Recovered, "entries" | "hardState">
 

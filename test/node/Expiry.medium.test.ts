@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import * as Command from "../../src/contract/Command.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import type { WriteOutcome } from "../../src/node/Node.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse } from "./TestCluster.js"
+import * as Command from "../../src/contract/Command.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import type { WriteOutcome } from "../../src/node/Node.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse } from "./TestCluster.ts"
 
 const IDS = ["n1", "n2", "n3"]
 const TTL_MILLIS = 3_000

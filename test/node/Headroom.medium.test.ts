@@ -1,12 +1,12 @@
 /** A leader holds writes back until eviction has made room for them (docs/adr/0012-memory.md). */
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Effect, Fiber } from "effect"
-import * as Command from "../../src/contract/Command.js"
-import * as Eviction from "../../src/kv/store/Eviction.js"
-import type { Store } from "../../src/kv/store/Store.js"
-import { unappliedBytes } from "../../src/node/LeaderBatch.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, set, told, until } from "./TestCluster.js"
+import * as Command from "../../src/contract/Command.ts"
+import * as Eviction from "../../src/kv/store/Eviction.ts"
+import type { Store } from "../../src/kv/store/Store.ts"
+import { unappliedBytes } from "../../src/node/LeaderBatch.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, set, told, until } from "./TestCluster.ts"
 
 const LIMIT_BYTES = 100_000
 

@@ -2,10 +2,10 @@
  * Short pauses must not cause an election in a healthy cluster with the default timeouts.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Timeouts from "../../src/node/Timeouts.js"
-import type { Target } from "../../src/sim/faults/Scenario.js"
-import * as Simulation from "../../src/sim/Simulation.js"
-import * as Scenarios from "../sim/Scenarios.js"
+import * as Timeouts from "../../src/node/Timeouts.ts"
+import type { Target } from "../../src/sim/faults/Scenario.ts"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import * as Scenarios from "../sim/Scenarios.ts"
 
 const { electionTimeoutMillis, heartbeatMillis } = Timeouts.defaults
 

@@ -5,13 +5,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, References } from "effect"
 import { TestClock } from "effect/testing"
-import * as Command from "../../src/contract/Command.js"
-import * as IndexBump from "../../src/node/IndexBump.js"
-import * as NewCluster from "../../src/node/log/NewCluster.js"
-import { Disk } from "../../src/service/Disk.js"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, increment, told } from "./TestCluster.js"
+import * as Command from "../../src/contract/Command.ts"
+import * as IndexBump from "../../src/node/IndexBump.ts"
+import * as NewCluster from "../../src/node/log/NewCluster.ts"
+import { Disk } from "../../src/service/Disk.ts"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, increment, told } from "./TestCluster.ts"
 
 const NOW_MILLIS = Date.UTC(2030, 0, 1)
 

@@ -1,8 +1,8 @@
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import * as Ticker from "../../src/node/Ticker.js"
-import * as TestCluster from "./TestCluster.js"
+import * as Ticker from "../../src/node/Ticker.ts"
+import * as TestCluster from "./TestCluster.ts"
 
 it.effect("only a leader whose alarm is late takes its turn before the sockets are read", () =>
   Effect.gen(function*() {

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../src/contract/Command.js"
-import * as Machine from "../../src/kv/Machine.js"
-import { Store } from "../../src/kv/store/Store.js"
-import { LeaderChores } from "../../src/node/LeaderChores.js"
-import { TICK_MILLIS } from "../../src/node/Ticker.js"
-import type { Chore } from "../../src/service/StateMachine.js"
+import * as Command from "../../src/contract/Command.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import { LeaderChores } from "../../src/node/LeaderChores.ts"
+import { TICK_MILLIS } from "../../src/node/Ticker.ts"
+import type { Chore } from "../../src/service/StateMachine.ts"
 
 const GRAIN_MILLIS = 10
 const BEFORE_COMMANDS = true

@@ -2,12 +2,12 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import * as Command from "../../src/contract/Command.js"
-import { LARGE_BYTES } from "../../src/kv/store/Drops.js"
-import { HOLD_MILLIS } from "../../src/node/SnapshotHold.js"
-import * as States from "../../src/raft/State.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, set, until } from "./TestCluster.js"
+import * as Command from "../../src/contract/Command.ts"
+import { LARGE_BYTES } from "../../src/kv/store/Drops.ts"
+import { HOLD_MILLIS } from "../../src/node/SnapshotHold.ts"
+import * as States from "../../src/raft/State.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, set, until } from "./TestCluster.ts"
 
 const VALUE = "v".repeat(1_000)
 

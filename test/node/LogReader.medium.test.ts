@@ -1,11 +1,11 @@
 /** Whole nodes that read their logs back from the disk. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Fiber, Logger } from "effect"
-import * as Command from "../../src/contract/Command.js"
-import { defaultLimits } from "../../src/raft/State.js"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, increment, told, until } from "./TestCluster.js"
+import * as Command from "../../src/contract/Command.ts"
+import { defaultLimits } from "../../src/raft/State.ts"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, increment, told, until } from "./TestCluster.ts"
 
 type Cluster = Effect.Success<ReturnType<typeof TestCluster.make>>
 

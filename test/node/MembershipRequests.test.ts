@@ -2,16 +2,16 @@
  * Pending membership changes (Memberships.ts). The core only records what it receives.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { CorePort } from "../../src/node/CorePort.js"
-import type { MembershipOutcome } from "../../src/node/Node.js"
-import { Memberships, PENDING_CHANGES } from "../../src/node/requests/Memberships.js"
-import type { Configuration } from "../../src/raft/Configuration.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { Event } from "../../src/raft/Event.js"
-import type { State } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import type { MembershipRequest } from "../../src/wire/MembershipMessage.js"
-import type { OperatorMessage } from "../../src/wire/PeerMessage.js"
+import type { CorePort } from "../../src/node/CorePort.ts"
+import type { MembershipOutcome } from "../../src/node/Node.ts"
+import { Memberships, PENDING_CHANGES } from "../../src/node/requests/Memberships.ts"
+import type { Configuration } from "../../src/raft/Configuration.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { Event } from "../../src/raft/Event.ts"
+import type { State } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import type { MembershipRequest } from "../../src/wire/MembershipMessage.ts"
+import type { OperatorMessage } from "../../src/wire/PeerMessage.ts"
 
 const PATIENCE = 10
 const DEADLINE = 100

@@ -1,8 +1,8 @@
 /** What a running node counts and times for its metrics. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, increment } from "./TestCluster.js"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, increment } from "./TestCluster.ts"
 
 const IDS = ["n1", "n2", "n3"]
 

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger, References } from "effect"
-import { NodeLog } from "../../src/node/NodeLog.js"
-import type { Configuration } from "../../src/raft/Configuration.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import { follower } from "../raft/Fixtures.js"
+import { NodeLog } from "../../src/node/NodeLog.ts"
+import type { Configuration } from "../../src/raft/Configuration.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import { follower } from "../raft/Fixtures.ts"
 
 type Note = Parameters<NodeLog["report"]>[1]
 

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, increment, set, told } from "./TestCluster.js"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, increment, set, told } from "./TestCluster.ts"
 
 const three = TestCluster.make(["n1", "n2", "n3"], 7)
 

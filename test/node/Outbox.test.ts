@@ -1,5 +1,5 @@
 import { expect, it, vi } from "@effect/vitest"
-import { Outbox } from "../../src/node/Outbox.js"
+import { Outbox } from "../../src/node/Outbox.ts"
 
 it("sends each peer one payload for all messages of a turn", () => {
   const send = vi.fn<(peer: string) => void>()

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest"
-import { Sender } from "../../src/node/requests/Sender.js"
-import type { Host } from "../../src/sim/cluster/Host.js"
-import { KB, MB, SlowLinks } from "./SlowLinks.js"
+import { Sender } from "../../src/node/requests/Sender.ts"
+import type { Host } from "../../src/sim/cluster/Host.ts"
+import { KB, MB, SlowLinks } from "./SlowLinks.ts"
 
 const VALUE = new Uint8Array(100 * KB).fill(118)
 

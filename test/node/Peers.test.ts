@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Peers } from "../../src/node/Peers.js"
-import type { Configuration } from "../../src/raft/Configuration.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { State } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import type { Addresses } from "../../src/service/Network.js"
+import { Peers } from "../../src/node/Peers.ts"
+import type { Configuration } from "../../src/raft/Configuration.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { State } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import type { Addresses } from "../../src/service/Network.ts"
 
 const bootstrap = Configurations.bootstrap(["n1", "n2"], { n1: "a:1", n2: "a:2" })
 

@@ -2,8 +2,8 @@
  * Writes that make no progress are resent. This may cost messages, but no log entries.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Simulation from "../../src/sim/Simulation.js"
-import * as Scenarios from "../sim/Scenarios.js"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import * as Scenarios from "../sim/Scenarios.ts"
 
 /** Longer than a quarter of a request's deadline, and much longer than a heartbeat interval. */
 const SYNC_MILLIS = 900

@@ -1,8 +1,8 @@
 /** Clusters whose disks are slow or hang. All times are virtual, in seconds. */
 import { describe, expect, it } from "@effect/vitest"
-import type { Host } from "../../src/sim/cluster/Host.js"
-import type { Options } from "./SlowLinks.js"
-import { KB, leads, MB, SlowLinks } from "./SlowLinks.js"
+import type { Host } from "../../src/sim/cluster/Host.ts"
+import type { Options } from "./SlowLinks.ts"
+import { KB, leads, MB, SlowLinks } from "./SlowLinks.ts"
 
 const UNHARMED = { elections: 0, failedWrites: 0, failedReads: 0 }
 

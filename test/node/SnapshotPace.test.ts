@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "vitest"
-import { SnapshotPace } from "../../src/node/SnapshotPace.js"
-import { defaultLimits } from "../../src/raft/State.js"
+import { SnapshotPace } from "../../src/node/SnapshotPace.ts"
+import { defaultLimits } from "../../src/raft/State.ts"
 
 const taking = () => {
   const [state, wake] = [{ usedBytes: 1_600, frozenBytes: 0 }, vi.fn<() => void>()]

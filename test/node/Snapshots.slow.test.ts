@@ -4,11 +4,11 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Logger } from "effect"
-import * as States from "../../src/raft/State.js"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
-import * as Garbage from "../Garbage.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, increment, set, told } from "./TestCluster.js"
+import * as States from "../../src/raft/State.ts"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
+import * as Garbage from "../Garbage.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, increment, set, told } from "./TestCluster.ts"
 
 const often = {
   ...States.defaultLimits,

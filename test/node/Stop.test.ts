@@ -4,9 +4,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
-import { STOP_GRACE_MILLIS } from "../../src/node/NodeProgram.js"
-import * as TestCluster from "./TestCluster.js"
-import { elapse, set, told } from "./TestCluster.js"
+import { STOP_GRACE_MILLIS } from "../../src/node/NodeProgram.ts"
+import * as TestCluster from "./TestCluster.ts"
+import { elapse, set, told } from "./TestCluster.ts"
 
 describe.concurrent("a node that shuts down", () => {
   it.effect("reports an unknown outcome for pending writes after the grace period", () =>

@@ -4,12 +4,12 @@
  */
 import { Context, Effect, Exit, Fiber, FiberSet, Latch, Layer, Random, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import * as LocalStore from "../../src/access/node/LocalStore.js"
-import * as Command from "../../src/contract/Command.js"
-import * as Key from "../../src/contract/Key.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import * as StoreDigest from "../../src/kv/store/StoreDigest.js"
-import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.js"
+import * as LocalStore from "../../src/access/node/LocalStore.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as Key from "../../src/contract/Key.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import * as StoreDigest from "../../src/kv/store/StoreDigest.ts"
+import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.ts"
 import type {
   MembershipOutcome,
   ReadMode,
@@ -17,19 +17,19 @@ import type {
   SnapshotOutcome,
   TransferOutcome,
   WriteOutcome
-} from "../../src/node/Node.js"
-import { Node } from "../../src/node/Node.js"
-import * as NodeProgram from "../../src/node/NodeProgram.js"
-import type { Change } from "../../src/node/requests/Memberships.js"
-import * as Timeouts from "../../src/node/Timeouts.js"
-import type { Limits } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import { Disk } from "../../src/service/Disk.js"
-import * as SeededRandom from "../../src/service/SeededRandom.js"
-import * as DiskLayer from "../../src/sim/disk/DiskLayer.js"
-import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.js"
-import * as MemoryNetwork from "../../src/sim/network/MemoryNetwork.js"
-import { turn } from "../Turn.js"
+} from "../../src/node/Node.ts"
+import { Node } from "../../src/node/Node.ts"
+import * as NodeProgram from "../../src/node/NodeProgram.ts"
+import type { Change } from "../../src/node/requests/Memberships.ts"
+import * as Timeouts from "../../src/node/Timeouts.ts"
+import type { Limits } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import { Disk } from "../../src/service/Disk.ts"
+import * as SeededRandom from "../../src/service/SeededRandom.ts"
+import * as DiskLayer from "../../src/sim/disk/DiskLayer.ts"
+import * as MemoryDisk from "../../src/sim/disk/MemoryDisk.ts"
+import * as MemoryNetwork from "../../src/sim/network/MemoryNetwork.ts"
+import { turn } from "../Turn.ts"
 
 const STEP_MILLIS = 50
 /** Longer than all timeouts. */

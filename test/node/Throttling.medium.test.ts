@@ -1,8 +1,8 @@
 /** Nodes whose event loops are late again and again, as under a CPU limit. In virtual time. */
 import { expect, it } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import type { Cluster } from "../../src/testing/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import { connect } from "../../src/promise/index.ts"
+import type { Cluster } from "../../src/testing/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 
 const TTL_MILLIS = 4_000
 

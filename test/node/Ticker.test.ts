@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Effect } from "effect"
 import { TestClock } from "effect/testing"
-import * as Ticker from "../../src/node/Ticker.js"
+import * as Ticker from "../../src/node/Ticker.ts"
 
 const DUE_TICKS = 30
 const GRACE_TICKS = 5

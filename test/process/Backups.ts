@@ -1,7 +1,7 @@
 /** Restores backups, as docs/recovery.md describes it. */
 import { assert } from "@effect/vitest"
-import { freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 /** The flags of `raftcache restore`. */
 export const into = (

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterEach, assert, it } from "vitest"
-import { cleanUp, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { cleanUp, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 const PROGRAMS = ["chrt", "etcd", "etcdctl", "redis-benchmark", "redis-cli", "redis-server"]
 

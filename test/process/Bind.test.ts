@@ -4,8 +4,8 @@
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { join } from "node:path"
-import { cleanUp, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { relay } from "./Relay.js"
+import { cleanUp, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { relay } from "./Relay.ts"
 
 afterEach(cleanUp)
 

@@ -1,9 +1,9 @@
 /** Clients that wait in blocking commands at real processes, while nodes and clients fail. */
 import { afterAll, describe, expect, it } from "@effect/vitest"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { ConnectionLost, Refusal } from "./RespClient.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { ConnectionLost, Refusal } from "./RespClient.ts"
 
 afterAll(cleanUp)
 

@@ -2,12 +2,12 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Refusal } from "./RespClient.js"
+import { connect } from "../../src/promise/index.ts"
+import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Refusal } from "./RespClient.ts"
 
 const usersFile = join(temporaryFolder(), "users")
 

@@ -1,7 +1,7 @@
 /** A cluster of real processes as a cache: its eviction, and `cached` when it is down or full. */
 import { afterEach, expect, it, vi } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import { cleanUp, Cluster } from "./Cluster.js"
+import { connect } from "../../src/promise/index.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -2,10 +2,10 @@
 import { afterEach, describe, expect, it } from "@effect/vitest"
 import { readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { cleanUp, Cluster, Node, raftInfo, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import * as Http from "./Http.js"
-import { Program } from "./Program.js"
+import { cleanUp, Cluster, Node, raftInfo, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import * as Http from "./Http.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

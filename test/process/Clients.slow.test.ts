@@ -9,8 +9,8 @@ import * as Io6 from "ioredis-6"
 import { setTimeout } from "node:timers/promises"
 import * as NodeRedis from "redis"
 import * as NodeRedis6 from "redis-6"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
 
 const HOST = "127.0.0.1"
 const BEFORE = 20

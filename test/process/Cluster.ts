@@ -11,9 +11,9 @@ import { tmpdir } from "node:os"
 import * as Path from "node:path"
 import { setTimeout } from "node:timers/promises"
 import type { ConnectionOptions } from "node:tls"
-import { eventually } from "./Eventually.js"
-import * as Program from "./Program.js"
-import { Refusal, RespClient } from "./RespClient.js"
+import { eventually } from "./Eventually.ts"
+import * as Program from "./Program.ts"
+import { Refusal, RespClient } from "./RespClient.ts"
 
 const folders: Array<string> = []
 const disks: Array<string> = []

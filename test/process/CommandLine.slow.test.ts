@@ -3,9 +3,9 @@
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
-import { RespClient } from "./RespClient.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
+import { RespClient } from "./RespClient.ts"
 
 afterEach(cleanUp)
 

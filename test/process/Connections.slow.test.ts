@@ -3,11 +3,11 @@
  * measures their cost.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { CONNECTIONS_LIMIT } from "../../src/redis/server/Server.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
-import type { RespClient } from "./RespClient.js"
-import { Refusal } from "./RespClient.js"
+import { CONNECTIONS_LIMIT } from "../../src/redis/server/Server.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import type { RespClient } from "./RespClient.ts"
+import { Refusal } from "./RespClient.ts"
 
 /** Number of open files of this process, or of a node, besides connections. */
 const RESERVED_FILES = 200

@@ -1,6 +1,6 @@
 /** Keys of every type, and a description of a server's keys that is the same for all servers. */
 import { Array as Arrays } from "effect"
-import type { RespClient } from "./RespClient.js"
+import type { RespClient } from "./RespClient.ts"
 
 type Command = ReadonlyArray<string>
 

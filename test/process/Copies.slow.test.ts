@@ -1,8 +1,8 @@
 /** An operator starts copies of production's folders at other addresses. */
 import { cpSync } from "node:fs"
 import { afterEach, expect, it } from "vitest"
-import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

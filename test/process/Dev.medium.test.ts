@@ -5,9 +5,9 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { existsSync } from "node:fs"
 import * as Net from "node:net"
 import { join } from "node:path"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
-import { RespClient } from "./RespClient.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
+import { RespClient } from "./RespClient.ts"
 
 const WANTED_PORT = 6379
 

@@ -1,8 +1,8 @@
 /** Loops of direct reads, which wait for nothing, in applications with embedded nodes. */
 import { afterEach, assert, describe, it } from "vitest"
-import { cleanUp } from "./Cluster.js"
-import type { Member } from "./Embedded.js"
-import { APIS, startEmbedded } from "./Embedded.js"
+import { cleanUp } from "./Cluster.ts"
+import type { Member } from "./Embedded.ts"
+import { APIS, startEmbedded } from "./Embedded.ts"
 
 const ELECTION_MILLIS = 1_000
 

@@ -2,12 +2,12 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
-import * as TlsCluster from "./TlsCluster.js"
+import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
+import * as TlsCluster from "./TlsCluster.ts"
 
 afterEach(cleanUp)
 

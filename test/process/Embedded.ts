@@ -1,8 +1,8 @@
 /** A cluster of three applications with embedded nodes (EmbeddedMember.mjs). */
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import { freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 export const APIS = ["promise", "effect"] as const
 

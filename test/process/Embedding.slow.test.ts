@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { afterEach, assert, describe, it } from "vitest"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 const root = fileURLToPath(new URL("../..", import.meta.url))
 

@@ -1,9 +1,9 @@
 /** Single requests that handle much data, on a node with a small heap. */
 import { afterEach, describe, expect, it } from "@effect/vitest"
 import { fileURLToPath } from "node:url"
-import { DROPPED } from "../../src/contract/replies/ErrorTexts.js"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { DROPPED } from "../../src/contract/replies/ErrorTexts.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

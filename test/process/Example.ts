@@ -1,7 +1,7 @@
 /** A running program of docs/examples. */
 import { fileURLToPath } from "node:url"
 import { assert } from "vitest"
-import { Program } from "./Program.js"
+import { Program } from "./Program.ts"
 
 /** Work of a program before and after a kill. It prints its progress every twenty steps. */
 const A_WHILE = 20

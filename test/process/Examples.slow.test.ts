@@ -7,11 +7,11 @@ import { afterAll, assert, describe, it } from "@effect/vitest"
 import { once } from "node:events"
 import { createServer } from "node:net"
 import type { TestContext } from "vitest"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
-import { Example, pathOf } from "./Example.js"
-import { Program } from "./Program.js"
-import { RespClient } from "./RespClient.js"
-import * as Tool from "./Tool.js"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Example, pathOf } from "./Example.ts"
+import { Program } from "./Program.ts"
+import { RespClient } from "./RespClient.ts"
+import * as Tool from "./Tool.ts"
 
 /** The limit in the example's rate limiter. */
 const LIMIT = 50

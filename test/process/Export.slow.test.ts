@@ -2,12 +2,12 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as FileSystem from "node:fs"
 import * as Path from "node:path"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { someOfEachType } from "./Contents.js"
-import { eventually } from "./Eventually.js"
-import { assertSame, FAR_MILLIS, LIBRARY, startRedis } from "./Importing.js"
-import { Program } from "./Program.js"
-import * as Tool from "./Tool.js"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { someOfEachType } from "./Contents.ts"
+import { eventually } from "./Eventually.ts"
+import { assertSame, FAR_MILLIS, LIBRARY, startRedis } from "./Importing.ts"
+import { Program } from "./Program.ts"
+import * as Tool from "./Tool.ts"
 
 afterEach(cleanUp)
 

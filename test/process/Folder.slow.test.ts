@@ -7,11 +7,11 @@ import { spawnSync } from "node:child_process"
 import * as FileSystem from "node:fs"
 import { join } from "node:path"
 import type { TestContext } from "vitest"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryDisk } from "./Cluster.js"
-import { Load } from "./Load.js"
-import type { Program } from "./Program.js"
-import * as Tool from "./Tool.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryDisk } from "./Cluster.ts"
+import { Load } from "./Load.ts"
+import type { Program } from "./Program.ts"
+import * as Tool from "./Tool.ts"
 
 const A_WHILE = 50
 const DISK_MEGABYTES = 32

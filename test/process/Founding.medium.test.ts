@@ -2,10 +2,10 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterEach, describe, expect, it } from "vitest"
-import { open } from "../../src/promise/index.js"
-import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
+import { open } from "../../src/promise/index.ts"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

@@ -1,11 +1,11 @@
 /** One cluster holds sessions and the values of `cached`, under the default policy. */
 import { afterEach, expect, it, vi } from "vitest"
-import { KeyvStore } from "../../src/adapters/keyv/index.js"
-import { nextCache } from "../../src/adapters/next/index.js"
-import { internalsOf } from "../../src/api/Stores.js"
-import { connect, json } from "../../src/promise/index.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
+import { KeyvStore } from "../../src/adapters/keyv/index.ts"
+import { nextCache } from "../../src/adapters/next/index.ts"
+import { internalsOf } from "../../src/api/Stores.ts"
+import { connect, json } from "../../src/promise/index.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
 
 afterEach(cleanUp)
 

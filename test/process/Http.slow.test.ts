@@ -2,9 +2,9 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { once } from "node:events"
 import * as Net from "node:net"
-import { CONNECTIONS_LIMIT } from "../../src/cli/http/HttpPort.js"
-import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { answers, ANY_PORT, get, urlOf } from "./Http.js"
+import { CONNECTIONS_LIMIT } from "../../src/cli/http/HttpPort.ts"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { answers, ANY_PORT, get, urlOf } from "./Http.ts"
 
 afterEach(cleanUp)
 

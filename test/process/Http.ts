@@ -1,6 +1,6 @@
 /** Nodes with `--http`, and requests to that port. */
-import type { Node } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
+import type { Node } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
 
 /** Flags with which each node takes a free port. */
 export const ANY_PORT = ["--http", "127.0.0.1:0"]

@@ -4,9 +4,9 @@ import { appendFileSync, readFileSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { gzipSync } from "node:zlib"
 import type { TestContext } from "vitest"
-import { cleanUp, temporaryFolder } from "./Cluster.js"
-import { someOfEachType } from "./Contents.js"
-import { eventually } from "./Eventually.js"
+import { cleanUp, temporaryFolder } from "./Cluster.ts"
+import { someOfEachType } from "./Contents.ts"
+import { eventually } from "./Eventually.ts"
 import {
   assertSame,
   FAR_MILLIS,
@@ -17,8 +17,8 @@ import {
   start,
   startRedis,
   until
-} from "./Importing.js"
-import { MAIN, Program } from "./Program.js"
+} from "./Importing.ts"
+import { MAIN, Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

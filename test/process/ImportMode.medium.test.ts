@@ -2,11 +2,11 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import { Type } from "../../src/kv/rdb/Format.js"
-import { fileOf } from "../kv/rdb/Handmade.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { importingWith, startRedis } from "./Importing.js"
-import * as Tool from "./Tool.js"
+import { Type } from "../../src/kv/rdb/Format.ts"
+import { fileOf } from "../kv/rdb/Handmade.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { importingWith, startRedis } from "./Importing.ts"
+import * as Tool from "./Tool.ts"
 
 afterEach(cleanUp)
 

@@ -2,11 +2,11 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import { Opcode, Type } from "../../src/kv/rdb/Format.js"
-import type { Piece } from "../kv/rdb/Handmade.js"
-import { fileOf, long } from "../kv/rdb/Handmade.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { FAR_MILLIS, importing } from "./Importing.js"
+import { Opcode, Type } from "../../src/kv/rdb/Format.ts"
+import type { Piece } from "../kv/rdb/Handmade.ts"
+import { fileOf, long } from "../kv/rdb/Handmade.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { FAR_MILLIS, importing } from "./Importing.ts"
 
 afterEach(cleanUp)
 

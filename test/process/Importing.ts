@@ -2,13 +2,13 @@
 import { assert } from "@effect/vitest"
 import { readFileSync } from "node:fs"
 import type { TestContext } from "vitest"
-import type { Node } from "./Cluster.js"
-import { Cluster, freePorts, temporaryFolder } from "./Cluster.js"
-import { contentOf } from "./Contents.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
-import { RespClient } from "./RespClient.js"
-import * as Tool from "./Tool.js"
+import type { Node } from "./Cluster.ts"
+import { Cluster, freePorts, temporaryFolder } from "./Cluster.ts"
+import { contentOf } from "./Contents.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
+import { RespClient } from "./RespClient.ts"
+import * as Tool from "./Tool.ts"
 
 export const FAR_MILLIS = 4_102_444_800_000
 

@@ -2,9 +2,9 @@
  * `kill -9`: no acknowledged write may be lost when processes are killed.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Load } from "./Load.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Load } from "./Load.ts"
 
 /** Acknowledged writes between two kills. Enough to know that the cluster works. */
 const A_WHILE = 100

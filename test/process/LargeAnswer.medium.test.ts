@@ -7,8 +7,8 @@ import { afterEach, assert, it } from "@effect/vitest"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { gunzipSync } from "node:zlib"
-import { cleanUp, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { Refusal } from "./RespClient.js"
+import { cleanUp, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { Refusal } from "./RespClient.ts"
 
 afterEach(cleanUp)
 

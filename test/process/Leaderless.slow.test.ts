@@ -1,10 +1,10 @@
 /** Real nodes that lose their leader, because their peers fall silent or are stopped. */
 import { afterEach, assert, expect, it, onTestFinished } from "vitest"
-import { connect, open } from "../../src/promise/index.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
-import { RespClient } from "./RespClient.js"
+import { connect, open } from "../../src/promise/index.ts"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
+import { RespClient } from "./RespClient.ts"
 
 afterEach(cleanUp)
 

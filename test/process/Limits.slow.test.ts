@@ -4,9 +4,9 @@
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as Net from "node:net"
-import { request } from "../redis/RawClient.js"
-import { cleanUp, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { Refusal } from "./RespClient.js"
+import { request } from "../redis/RawClient.ts"
+import { cleanUp, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { Refusal } from "./RespClient.ts"
 
 afterEach(cleanUp)
 

@@ -4,10 +4,10 @@
  * counter. At the end, the state of the cluster is compared with all replies.
  */
 import { assert } from "@effect/vitest"
-import type { Cluster, Node } from "./Cluster.js"
-import type { Reply, RespClient } from "./RespClient.js"
-import { Refusal } from "./RespClient.js"
-import { rest } from "./Rest.js"
+import type { Cluster, Node } from "./Cluster.ts"
+import type { Reply, RespClient } from "./RespClient.ts"
+import { Refusal } from "./RespClient.ts"
+import { rest } from "./Rest.ts"
 
 /** The documented kinds of errors: the request had no effect, or its outcome is unknown. */
 const isRefused = (reply: Reply): boolean =>

@@ -2,11 +2,11 @@
  * Clients that read in the mode `local`, for the tests of real processes and the chaos test.
  */
 import { setTimeout } from "node:timers/promises"
-import type { Node } from "./Cluster.js"
-import { raftInfo } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import type { Reply, RespClient } from "./RespClient.js"
-import { Refusal } from "./RespClient.js"
+import type { Node } from "./Cluster.ts"
+import { raftInfo } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import type { Reply, RespClient } from "./RespClient.ts"
+import { Refusal } from "./RespClient.ts"
 
 const PACE_MILLIS = 10
 

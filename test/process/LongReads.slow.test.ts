@@ -3,8 +3,8 @@
  * clients meanwhile.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import type { Info } from "./Cluster.js"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
+import type { Info } from "./Cluster.ts"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -3,7 +3,7 @@
  * leader, and no client may see a part of a transaction.
  */
 import { afterEach, assert, it } from "@effect/vitest"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -1,8 +1,8 @@
 /** What a node asks of the system beside its data folder. Measurements.cjs lists the calls. */
 import { afterEach, describe, expect, it } from "@effect/vitest"
 import { join } from "node:path"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { Refusal } from "./RespClient.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { Refusal } from "./RespClient.ts"
 
 afterEach(cleanUp)
 

@@ -3,11 +3,11 @@
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { renameSync, rmSync } from "node:fs"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { Load } from "./Load.js"
-import { Program } from "./Program.js"
-import type { Reply, RespClient } from "./RespClient.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { Load } from "./Load.ts"
+import { Program } from "./Program.ts"
+import type { Reply, RespClient } from "./RespClient.ts"
 
 const A_WHILE = 50
 

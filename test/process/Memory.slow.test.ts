@@ -2,10 +2,10 @@
  * `--max-memory` in a cluster of three processes: they respect the limit and keep the same keys.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, freePorts, Node as ClusterNode, temporaryFolder } from "./Cluster.js"
-import type { RespClient } from "./RespClient.js"
-import { Refusal } from "./RespClient.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, freePorts, Node as ClusterNode, temporaryFolder } from "./Cluster.ts"
+import type { RespClient } from "./RespClient.ts"
+import { Refusal } from "./RespClient.ts"
 
 const LIMIT_BYTES = 1024 * 1024
 const flags = ["--max-memory", "1mb", "--max-memory-policy", "allkeys-lru"]

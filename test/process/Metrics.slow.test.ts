@@ -1,10 +1,10 @@
 /** The figures of real nodes, as INFO and `raftcache members` show them. */
 import { afterEach, expect, it } from "@effect/vitest"
 import { setTimeout } from "node:timers/promises"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

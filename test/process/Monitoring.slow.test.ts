@@ -3,12 +3,12 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import * as Chromium from "../Chromium.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { ANY_PORT, get, urlOf } from "./Http.js"
-import { Program } from "./Program.js"
-import { need } from "./Tool.js"
+import * as Chromium from "../Chromium.ts"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { ANY_PORT, get, urlOf } from "./Http.ts"
+import { Program } from "./Program.ts"
+import { need } from "./Tool.ts"
 
 afterEach(cleanUp)
 

@@ -4,10 +4,10 @@ import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
-import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 const script = fileURLToPath(new URL("members/near.mjs", import.meta.url))
 

@@ -3,11 +3,11 @@ import { afterEach, assert, it } from "@effect/vitest"
 import { buildSync } from "esbuild"
 import { cpSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { NEWEST } from "../../src/raft/FeatureLevel.js"
-import { VERSION_MAX } from "../../src/wire/Handshake.js"
-import { edited } from "../mutants/Mutant.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
+import { NEWEST } from "../../src/raft/FeatureLevel.ts"
+import { VERSION_MAX } from "../../src/wire/Handshake.ts"
+import { edited } from "../mutants/Mutant.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
 
 const ROOT = join(import.meta.dirname, "../..")
 

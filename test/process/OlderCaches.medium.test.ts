@@ -4,11 +4,11 @@
  * before a snapshot, which n2 lacks, and `l:` after it. n3 was killed.
  */
 import { afterEach, assert } from "@effect/vitest"
-import { connect, json } from "../../src/promise/index.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp } from "./Cluster.js"
-import type { Held } from "./ReleasedFolders.js"
-import { testDataOf } from "./ReleasedFolders.js"
+import { connect, json } from "../../src/promise/index.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp } from "./Cluster.ts"
+import type { Held } from "./ReleasedFolders.ts"
+import { testDataOf } from "./ReleasedFolders.ts"
 
 const held: Held = [
   ["DBSIZE", 75],

@@ -1,9 +1,9 @@
 /** The data folders and backups of the releases without `cached`, up to 0.3.0. */
 import { afterEach, describe, it } from "@effect/vitest"
-import { restore } from "./Backups.js"
-import { cleanUp } from "./Cluster.js"
-import type { Held } from "./ReleasedFolders.js"
-import { assertHolds, clusterOf, pathOf } from "./ReleasedFolders.js"
+import { restore } from "./Backups.ts"
+import { cleanUp } from "./Cluster.ts"
+import type { Held } from "./ReleasedFolders.ts"
+import { assertHolds, clusterOf, pathOf } from "./ReleasedFolders.ts"
 
 /**
  * Strings, a hash, binary values and keys with a TTL. Two nodes have a snapshot and later log

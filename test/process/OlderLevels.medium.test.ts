@@ -13,9 +13,9 @@
  * The expected replies are those of 0.11.0 on a copy of the folders.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { cleanUp } from "./Cluster.js"
-import type { Held } from "./ReleasedFolders.js"
-import { assertHolds, clusterOf } from "./ReleasedFolders.js"
+import { cleanUp } from "./Cluster.ts"
+import type { Held } from "./ReleasedFolders.ts"
+import { assertHolds, clusterOf } from "./ReleasedFolders.ts"
 
 const FILLED = `EXISTS ${Array.from({ length: 30 }, (_, at) => `fill:${at}`).join(" ")}`
 

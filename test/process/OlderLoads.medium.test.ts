@@ -4,12 +4,12 @@
  * the snapshot, and `l:` after it. n3 was killed.
  */
 import { afterEach, assert, expect } from "@effect/vitest"
-import { SessionStore } from "../../src/adapters/session/index.js"
-import { connect } from "../../src/promise/index.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp } from "./Cluster.js"
-import type { Held } from "./ReleasedFolders.js"
-import { testDataOf } from "./ReleasedFolders.js"
+import { SessionStore } from "../../src/adapters/session/index.ts"
+import { connect } from "../../src/promise/index.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp } from "./Cluster.ts"
+import type { Held } from "./ReleasedFolders.ts"
+import { testDataOf } from "./ReleasedFolders.ts"
 
 const held: Held = [
   ["DBSIZE", 30],

@@ -4,9 +4,9 @@
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { fileURLToPath } from "node:url"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
-import { Refusal, RespClient } from "./RespClient.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
+import { Refusal, RespClient } from "./RespClient.ts"
 
 const MAIN = fileURLToPath(new URL("../../dist/main.js", import.meta.url))
 const FILES = 200

@@ -1,10 +1,10 @@
 /** Redis has the port at which a command expects a node. */
 import { join } from "node:path"
 import { afterEach, describe, expect, it } from "vitest"
-import { isInstalled } from "../Installed.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
-import { startRedis } from "./Importing.js"
-import { Program } from "./Program.js"
+import { isInstalled } from "../Installed.ts"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.ts"
+import { startRedis } from "./Importing.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

@@ -6,11 +6,11 @@ import { readFileSync, writeFileSync } from "node:fs"
 import * as Net from "node:net"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import * as Certificates from "../live/Certificates.js"
-import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.js"
+import { connect } from "../../src/promise/index.ts"
+import * as Certificates from "../live/Certificates.ts"
+import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "./Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -1,7 +1,7 @@
 /** A machine whose own name has a loopback address, as Debian and Ubuntu install it. */
 import { afterEach, expect, it } from "vitest"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { MAIN, Program } from "./Program.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { MAIN, Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

@@ -6,9 +6,9 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { fileURLToPath } from "node:url"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
-import { Refusal, RespClient } from "./RespClient.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
+import { Refusal, RespClient } from "./RespClient.ts"
 
 afterEach(cleanUp)
 

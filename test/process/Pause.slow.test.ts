@@ -4,10 +4,10 @@
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
 import { setTimeout } from "node:timers/promises"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
-import { Load } from "./Load.js"
-import { Refusal } from "./RespClient.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.ts"
+import { Load } from "./Load.ts"
+import { Refusal } from "./RespClient.ts"
 
 /** Duration of a pause, much longer than all timeouts of the nodes. */
 const PAUSE_MILLIS = 5_000

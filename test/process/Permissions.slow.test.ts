@@ -4,9 +4,9 @@ import { Redis } from "ioredis"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
 import { createCluster, createSentinel } from "redis"
-import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { afterAll, expect, it } from "vitest"
-import { compileIn, installIn } from "../applications/ApplicationFolder.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { compileIn, installIn } from "../applications/ApplicationFolder.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 const SERVICE = `
   import { createServer } from "node:http"

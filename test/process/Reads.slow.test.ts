@@ -2,10 +2,10 @@
  * Lease reads and stale reads of real processes: which values they may return.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { Load } from "./Load.js"
-import type { RespClient } from "./RespClient.js"
-import { Refusal } from "./RespClient.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { Load } from "./Load.ts"
+import type { RespClient } from "./RespClient.ts"
+import { Refusal } from "./RespClient.ts"
 
 const A_WHILE = 50
 

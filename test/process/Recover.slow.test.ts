@@ -3,8 +3,8 @@
  * creates a new cluster from the data of a surviving node.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

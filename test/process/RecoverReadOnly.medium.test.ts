@@ -3,9 +3,9 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { spawnSync } from "node:child_process"
 import { chmodSync, cpSync, mkdirSync, readdirSync } from "node:fs"
 import * as Path from "node:path"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

@@ -2,8 +2,8 @@
  * The unmodified tools of Redis with a cluster.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
-import * as Tool from "./Tool.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import * as Tool from "./Tool.ts"
 
 const REQUESTS = 500
 const VALUE_BYTES = 256

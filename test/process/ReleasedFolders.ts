@@ -5,11 +5,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { cpSync, readFileSync } from "node:fs"
 import { join } from "node:path"
-import { restore } from "./Backups.js"
-import type { Node } from "./Cluster.js"
-import { Cluster } from "./Cluster.js"
-import { Program } from "./Program.js"
-import type { Reply } from "./RespClient.js"
+import { restore } from "./Backups.ts"
+import type { Node } from "./Cluster.ts"
+import { Cluster } from "./Cluster.ts"
+import { Program } from "./Program.ts"
+import type { Reply } from "./RespClient.ts"
 
 /** The logs have long scripts, which each node runs again before it serves clients. */
 const REPLAY_MILLIS = 100_000

@@ -3,7 +3,7 @@ import { createRequire } from "node:module"
 import { join } from "node:path"
 import type { TestContext } from "vitest"
 import * as Commits from "../Commits.mjs"
-import { skip } from "./Tool.js"
+import { skip } from "./Tool.ts"
 
 const COMMIT = "9fb5ae20"
 export const VERSION = "0.12.0"

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
 
 afterEach(cleanUp)
 

@@ -4,9 +4,9 @@
  */
 import { createServer } from "node:net"
 import { afterEach, assert, expect, it, onTestFinished } from "vitest"
-import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
+import { cleanUp, Cluster, freePorts, Node, raftInfo, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

@@ -1,8 +1,8 @@
 /** A real node that is started on an old copy of its data folder is refused, with the recipe. */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { cpSync, rmSync, statSync } from "node:fs"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -1,12 +1,12 @@
 /** The cluster that `restore` makes has log indexes of 16 digits, and still has every feature. */
 import { join } from "node:path"
 import { afterAll, assert, beforeAll, expect, it } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import { restore } from "./Backups.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
+import { connect } from "../../src/promise/index.ts"
+import { restore } from "./Backups.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
 
 const file = (name: string) => join(temporaryFolder(), name)
 

@@ -4,9 +4,9 @@
  * that it had no effect. It does not repeat requests with an unknown outcome.
  */
 import { setTimeout } from "node:timers/promises"
-import type { Node } from "./Cluster.js"
-import type { Reply, RespClient } from "./RespClient.js"
-import { Refusal } from "./RespClient.js"
+import type { Node } from "./Cluster.ts"
+import type { Reply, RespClient } from "./RespClient.ts"
+import { Refusal } from "./RespClient.ts"
 
 /** The default of ioredis. */
 const ATTEMPTS = 20

@@ -3,8 +3,8 @@
  * not fail, and no acknowledged write may be lost.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { Load } from "./RollingLoad.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { Load } from "./RollingLoad.ts"
 
 const A_WHILE = 100
 

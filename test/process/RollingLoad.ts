@@ -2,9 +2,9 @@
  * Clients that continue while nodes are restarted, and record the replies.
  */
 import { assert } from "@effect/vitest"
-import type { Cluster } from "./Cluster.js"
-import { rest } from "./Rest.js"
-import { RetryingClient } from "./RetryingClient.js"
+import type { Cluster } from "./Cluster.ts"
+import { rest } from "./Rest.ts"
+import { RetryingClient } from "./RetryingClient.ts"
 
 const CLIENTS = 9
 const COUNTER = "counter"

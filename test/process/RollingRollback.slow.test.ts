@@ -1,9 +1,9 @@
 /** All nodes return to the last release, which has the feature level of this version. */
 import { afterEach, assert, it } from "@effect/vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { contentOf, someOfEachType } from "./Contents.js"
-import * as ReleasedProgram from "./ReleasedProgram.js"
-import { Load } from "./RollingLoad.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { contentOf, someOfEachType } from "./Contents.ts"
+import * as ReleasedProgram from "./ReleasedProgram.ts"
+import { Load } from "./RollingLoad.ts"
 
 const A_WHILE = 30
 

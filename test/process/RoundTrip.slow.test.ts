@@ -4,11 +4,11 @@
  */
 import { afterEach, assert, it } from "@effect/vitest"
 import * as Path from "node:path"
-import { cleanUp, temporaryFolder } from "./Cluster.js"
-import { someOfEachType } from "./Contents.js"
-import { FAR_MILLIS, LIBRARY, range, start, startRedis } from "./Importing.js"
-import { Program } from "./Program.js"
-import type { RespClient } from "./RespClient.js"
+import { cleanUp, temporaryFolder } from "./Cluster.ts"
+import { someOfEachType } from "./Contents.ts"
+import { FAR_MILLIS, LIBRARY, range, start, startRedis } from "./Importing.ts"
+import { Program } from "./Program.ts"
+import type { RespClient } from "./RespClient.ts"
 
 afterEach(cleanUp)
 

@@ -2,14 +2,14 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import { connect } from "../../src/promise/index.js"
-import * as Certificates from "../live/Certificates.js"
-import { PASSWORD, textOf } from "../redis/acl/Guarded.js"
-import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.js"
-import * as Http from "./Http.js"
-import { MAIN, Program } from "./Program.js"
-import * as TlsCluster from "./TlsCluster.js"
-import * as Tool from "./Tool.js"
+import { connect } from "../../src/promise/index.ts"
+import * as Certificates from "../live/Certificates.ts"
+import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
+import { cleanUp, Cluster, freePorts, Node, temporaryFolder } from "./Cluster.ts"
+import * as Http from "./Http.ts"
+import { MAIN, Program } from "./Program.ts"
+import * as TlsCluster from "./TlsCluster.ts"
+import * as Tool from "./Tool.ts"
 
 afterEach(cleanUp)
 

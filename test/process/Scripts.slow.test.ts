@@ -1,13 +1,13 @@
 /** Long scripts and long writes on real processes: none of them stops a node or its leader. */
 import { afterEach, assert, describe, expect, it } from "@effect/vitest"
 import { onTestFinished } from "vitest"
-import { sha1 } from "../../src/base/bytes/Sha1.js"
-import { connect } from "../../src/promise/index.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import * as Http from "./Http.js"
-import { Program } from "./Program.js"
+import { sha1 } from "../../src/base/bytes/Sha1.ts"
+import { connect } from "../../src/promise/index.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import * as Http from "./Http.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

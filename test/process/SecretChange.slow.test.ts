@@ -6,9 +6,9 @@ import { afterEach, assert, it } from "@effect/vitest"
 import { randomBytes } from "node:crypto"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { cleanUp, Cluster, type Node, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
-import { Load } from "./RollingLoad.js"
+import { cleanUp, Cluster, type Node, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
+import { Load } from "./RollingLoad.ts"
 
 const A_WHILE = 10
 

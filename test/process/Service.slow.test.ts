@@ -4,8 +4,8 @@
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { fileURLToPath } from "node:url"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 const script = fileURLToPath(new URL("../../docs/examples/service/run.mjs", import.meta.url))
 

@@ -5,10 +5,10 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { promisify } from "node:util"
 import { describe, expect, it, onTestFinished } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import { installIn } from "../applications/ApplicationFolder.js"
-import { serve } from "../entrances/Connected.js"
-import { freePorts } from "./Cluster.js"
+import { connect } from "../../src/promise/index.ts"
+import { installIn } from "../applications/ApplicationFolder.ts"
+import { serve } from "../entrances/Connected.ts"
+import { freePorts } from "./Cluster.ts"
 
 const application = (...packages: ReadonlyArray<string>): string => {
   const folder = mkdtempSync(join(tmpdir(), "raftcache-short-"))

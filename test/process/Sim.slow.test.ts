@@ -5,8 +5,8 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { existsSync, readFileSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
 import { fileURLToPath } from "node:url"
-import { cleanUp, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { cleanUp, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

@@ -1,5 +1,5 @@
 import { afterEach, assert, it } from "vitest"
-import { cleanUp, Cluster } from "./Cluster.js"
+import { cleanUp, Cluster } from "./Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -2,10 +2,10 @@
  * SIGTERM: a node that shuts down answers the requests that it has begun.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
-import { Load } from "./Load.js"
-import { Refusal } from "./RespClient.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.ts"
+import { Load } from "./Load.ts"
+import { Refusal } from "./RespClient.ts"
 
 const A_WHILE = 50
 const WAITING = 20

@@ -6,8 +6,8 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { Redis as IoRedis } from "ioredis"
 import { setTimeout } from "node:timers/promises"
 import * as NodeRedis6 from "redis-6"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
 
 const MESSAGES = 30
 

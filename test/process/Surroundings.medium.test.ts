@@ -3,11 +3,11 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as FileSystem from "node:fs"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
-import { cleanUp, Cluster, freePorts, temporaryDisk, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { MAIN, Program } from "./Program.js"
-import { RespClient } from "./RespClient.js"
-import * as Tool from "./Tool.js"
+import { cleanUp, Cluster, freePorts, temporaryDisk, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { MAIN, Program } from "./Program.ts"
+import { RespClient } from "./RespClient.ts"
+import * as Tool from "./Tool.ts"
 
 afterEach(cleanUp)
 

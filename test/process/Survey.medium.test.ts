@@ -4,12 +4,12 @@ import { writeFileSync } from "node:fs"
 import { hostname } from "node:os"
 import { join } from "node:path"
 import { afterEach, expect, it, vi } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import { HASH, PASSWORD } from "../redis/acl/Guarded.js"
-import type { Node, Options } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
-import * as ReleasedProgram from "./ReleasedProgram.js"
+import { connect } from "../../src/promise/index.ts"
+import { HASH, PASSWORD } from "../redis/acl/Guarded.ts"
+import type { Node, Options } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
+import * as ReleasedProgram from "./ReleasedProgram.ts"
 
 afterEach(cleanUp)
 

@@ -5,8 +5,8 @@ import { createServer } from "node:net"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { afterEach, describe, expect, it, onTestFinished } from "vitest"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { MAIN, Program } from "./Program.js"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { MAIN, Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

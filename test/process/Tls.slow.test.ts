@@ -3,11 +3,11 @@ import { afterEach, assert, describe, it } from "@effect/vitest"
 import { X509Certificate } from "node:crypto"
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import * as Certificates from "../live/Certificates.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import { Program } from "./Program.js"
-import * as TlsCluster from "./TlsCluster.js"
+import * as Certificates from "../live/Certificates.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import { Program } from "./Program.ts"
+import * as TlsCluster from "./TlsCluster.ts"
 
 afterEach(cleanUp)
 

@@ -8,12 +8,12 @@ import * as Io6 from "ioredis-6"
 import { once } from "node:events"
 import * as NodeRedis from "redis"
 import * as NodeRedis6 from "redis-6"
-import * as Certificates from "../live/Certificates.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp } from "./Cluster.js"
-import { eventually } from "./Eventually.js"
-import * as TlsCluster from "./TlsCluster.js"
-import * as Tool from "./Tool.js"
+import * as Certificates from "../live/Certificates.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp } from "./Cluster.ts"
+import { eventually } from "./Eventually.ts"
+import * as TlsCluster from "./TlsCluster.ts"
+import * as Tool from "./Tool.ts"
 
 afterEach(cleanUp)
 

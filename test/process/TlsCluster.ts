@@ -1,7 +1,7 @@
 /** A cluster that serves only clients with TLS and a certificate. */
 import { readFileSync } from "node:fs"
-import * as Certificates from "../live/Certificates.js"
-import { Cluster, temporaryFolder } from "./Cluster.js"
+import * as Certificates from "../live/Certificates.ts"
+import { Cluster, temporaryFolder } from "./Cluster.ts"
 
 export interface Pem {
   readonly ca: Buffer

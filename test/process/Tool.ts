@@ -3,9 +3,9 @@
  * machine prints a warning and is skipped.
  */
 import type { TestContext } from "vitest"
-import type { Name } from "../Installed.js"
-import { isInstalled } from "../Installed.js"
-import { Program } from "./Program.js"
+import type { Name } from "../Installed.ts"
+import { isInstalled } from "../Installed.ts"
+import { Program } from "./Program.ts"
 
 export const skip = (context: TestContext, why: string): never => {
   console.warn(`SKIPPED: ${context.task.name}: ${why}`)

@@ -2,10 +2,10 @@
  * Leadership transfers on request and before a leader shuts down, while clients write.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, raftInfo } from "./Cluster.js"
-import { Load } from "./Load.js"
-import { Program } from "./Program.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, raftInfo } from "./Cluster.ts"
+import { Load } from "./Load.ts"
+import { Program } from "./Program.ts"
 
 const A_WHILE = 50
 

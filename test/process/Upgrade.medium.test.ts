@@ -2,13 +2,13 @@
 import { afterEach, assert, it } from "@effect/vitest"
 import type { TestContext } from "vitest"
 import { onTestFinished } from "vitest"
-import { connect } from "../../src/promise/index.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { contentOf, someOfEachType } from "./Contents.js"
-import { watchLocalReads } from "./LocalReads.js"
-import * as ReleasedProgram from "./ReleasedProgram.js"
-import { Load } from "./RollingLoad.js"
+import { connect } from "../../src/promise/index.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { contentOf, someOfEachType } from "./Contents.ts"
+import { watchLocalReads } from "./LocalReads.ts"
+import * as ReleasedProgram from "./ReleasedProgram.ts"
+import { Load } from "./RollingLoad.ts"
 
 const A_WHILE = 30
 

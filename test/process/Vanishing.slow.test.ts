@@ -1,10 +1,10 @@
 /** What a cluster keeps for clients that end without `close()`. */
 import { afterEach, assert, expect, it } from "@effect/vitest"
 import { fileURLToPath } from "node:url"
-import { IDLE_MILLIS } from "../../src/contract/ClientCommand.js"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster } from "./Cluster.js"
-import { Program } from "./Program.js"
+import { IDLE_MILLIS } from "../../src/contract/ClientCommand.ts"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 const script = fileURLToPath(new URL("VanishingClients.mjs", import.meta.url))
 

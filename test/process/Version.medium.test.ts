@@ -4,10 +4,10 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as Net from "node:net"
 import { join } from "node:path"
-import * as Frame from "../../src/wire/Frame.js"
-import * as Handshake from "../../src/wire/Handshake.js"
-import { cleanUp, freePorts, temporaryFolder } from "./Cluster.js"
-import { Program } from "./Program.js"
+import * as Frame from "../../src/wire/Frame.ts"
+import * as Handshake from "../../src/wire/Handshake.ts"
+import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
+import { Program } from "./Program.ts"
 
 afterEach(cleanUp)
 

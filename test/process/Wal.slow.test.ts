@@ -6,9 +6,9 @@ import { afterAll, afterEach, assert, beforeAll, beforeEach, describe, it } from
 import * as FileSystem from "node:fs"
 import { join } from "node:path"
 import { crc32 } from "node:zlib"
-import type { Node } from "./Cluster.js"
-import { cleanUp, Cluster, temporaryFolder } from "./Cluster.js"
-import { endAll, Program } from "./Program.js"
+import type { Node } from "./Cluster.ts"
+import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
+import { endAll, Program } from "./Program.ts"
 
 afterEach(endAll)
 afterAll(cleanUp)

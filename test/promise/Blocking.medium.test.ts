@@ -1,14 +1,14 @@
 /** `command` gives the replies of Redis: blocking commands wait, and PUBLISH counts. */
 import { Effect, Fiber } from "effect"
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest"
-import * as CommandRequests from "../../src/cache/commands/CommandRequests.js"
-import { RaftCache } from "../../src/index.js"
-import * as CallTimer from "../../src/live/CallTimer.js"
-import type { RaftCache as PromiseCache, ReadOptions } from "../../src/promise/index.js"
-import { connect, open, openMemory } from "../../src/promise/index.js"
-import { serve } from "../entrances/Connected.js"
-import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.js"
-import { eventually } from "../process/Eventually.js"
+import * as CommandRequests from "../../src/cache/commands/CommandRequests.ts"
+import { RaftCache } from "../../src/index.ts"
+import * as CallTimer from "../../src/live/CallTimer.ts"
+import type { RaftCache as PromiseCache, ReadOptions } from "../../src/promise/index.ts"
+import { connect, open, openMemory } from "../../src/promise/index.ts"
+import { serve } from "../entrances/Connected.ts"
+import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.ts"
+import { eventually } from "../process/Eventually.ts"
 
 afterEach(cleanUp)
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest"
-import { openMemory } from "../../src/promise/index.js"
+import { openMemory } from "../../src/promise/index.ts"
 
 const OPTIONS = { prefix: "app:", ttl: "1h" } as const
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { openMemory } from "../../src/promise/index.js"
+import { openMemory } from "../../src/promise/index.ts"
 
 it("cachedCalls reports a value that it cannot decode to onError", async () => {
   await using cache = await openMemory()

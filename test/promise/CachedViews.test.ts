@@ -1,9 +1,9 @@
 /** `cached` stores and returns the bytes of a view, and none of the memory around them. */
 import { runInNewContext } from "node:vm"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
-import * as Formats from "../../src/cache/cached/Formats.js"
-import type { RaftCache } from "../../src/promise/index.js"
-import { openMemory } from "../../src/promise/index.js"
+import * as Formats from "../../src/cache/cached/Formats.ts"
+import type { RaftCache } from "../../src/promise/index.ts"
+import { openMemory } from "../../src/promise/index.ts"
 
 let cache: RaftCache
 let caches = 0

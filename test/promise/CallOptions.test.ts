@@ -1,9 +1,9 @@
 /** Each call accepts only the options that it carries out, and its advice can be followed. */
 import { Effect, Logger, ManagedRuntime, Option, Result, Schema, Stream } from "effect"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
-import { Keys, Lease, RaftCache } from "../../src/index.js"
-import type { RaftCache as PromiseCache } from "../../src/promise/index.js"
-import { connect, json, openMemory } from "../../src/promise/index.js"
+import { Keys, Lease, RaftCache } from "../../src/index.ts"
+import type { RaftCache as PromiseCache } from "../../src/promise/index.ts"
+import { connect, json, openMemory } from "../../src/promise/index.ts"
 
 /** A valid value of each option of any call. */
 const OPTIONS = {

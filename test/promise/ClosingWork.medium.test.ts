@@ -1,11 +1,11 @@
 /** What closing a cache does with the work of `hold` and `singleton`. */
 import { Deferred, Effect, Exit, Layer, Scope } from "effect"
 import { afterEach, describe, expect, it, onTestFinished } from "vitest"
-import { Lease, RaftCache as Effects } from "../../src/index.js"
-import type { RaftCache } from "../../src/promise/index.js"
-import { connect, open } from "../../src/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
-import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.js"
+import { Lease, RaftCache as Effects } from "../../src/index.ts"
+import type { RaftCache } from "../../src/promise/index.ts"
+import { connect, open } from "../../src/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
+import { cleanUp, freePorts, temporaryFolder } from "../process/Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -2,11 +2,11 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { createHook } from "node:async_hooks"
 import { afterEach, beforeEach } from "vitest"
-import type { RaftCache, Schema } from "../../src/promise/index.js"
-import { open, openMemory } from "../../src/promise/index.js"
-import { check, user } from "../entrances/Contexts.js"
-import { freePort } from "../live/tcp/RawPeer.js"
-import { temporaryFolder } from "../live/TemporaryFolder.js"
+import type { RaftCache, Schema } from "../../src/promise/index.ts"
+import { open, openMemory } from "../../src/promise/index.ts"
+import { check, user } from "../entrances/Contexts.ts"
+import { freePort } from "../live/tcp/RawPeer.ts"
+import { temporaryFolder } from "../live/TemporaryFolder.ts"
 
 const numbers = (validated: () => void): Schema<number> => ({
   "~standard": {

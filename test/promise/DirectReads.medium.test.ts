@@ -1,9 +1,9 @@
 /** A direct read needs no turn of the event loop, and is otherwise like any other read. */
 import { setImmediate as turn } from "node:timers/promises"
 import { afterEach, assert, beforeEach, describe, expect, it } from "vitest"
-import { SLICE_READS } from "../../src/base/ReadSlices.js"
-import type { RaftCache, ReadOptions } from "../../src/promise/index.js"
-import { json, openMemory } from "../../src/promise/index.js"
+import { SLICE_READS } from "../../src/base/ReadSlices.ts"
+import type { RaftCache, ReadOptions } from "../../src/promise/index.ts"
+import { json, openMemory } from "../../src/promise/index.ts"
 
 let cache: RaftCache
 let nowMillis: number

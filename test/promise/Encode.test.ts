@@ -1,7 +1,7 @@
 /** With the option `encode`, a collection holds values that its schema restores from JSON. */
 import { afterAll, beforeAll, expect, expectTypeOf, it } from "vitest"
-import type { Collection, RaftCache, Schema } from "../../src/promise/index.js"
-import { json, openMemory } from "../../src/promise/index.js"
+import type { Collection, RaftCache, Schema } from "../../src/promise/index.ts"
+import { json, openMemory } from "../../src/promise/index.ts"
 
 let cache: RaftCache
 

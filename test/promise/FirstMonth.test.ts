@@ -1,11 +1,11 @@
 /** What a new team meets when something goes wrong. */
 import { Effect, Option, Schema } from "effect"
 import { afterAll, describe, expect, it, vi } from "vitest"
-import { KeyvStore } from "../../src/adapters/keyv/index.js"
-import { RaftCache } from "../../src/index.js"
-import type * as Promised from "../../src/promise/index.js"
-import { json, openMemory } from "../../src/promise/index.js"
-import { failing } from "../../src/testing/promise/index.js"
+import { KeyvStore } from "../../src/adapters/keyv/index.ts"
+import { RaftCache } from "../../src/index.ts"
+import type * as Promised from "../../src/promise/index.ts"
+import { json, openMemory } from "../../src/promise/index.ts"
+import { failing } from "../../src/testing/promise/index.ts"
 
 const cache = await openMemory()
 afterAll(cache.close)

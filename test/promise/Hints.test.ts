@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
-import * as Spelling from "../../src/api/Spelling.js"
-import { RaftCache, RedisServer } from "../../src/index.js"
-import { connect, openMemory } from "../../src/promise/index.js"
-import * as PasswordHash from "../../src/redis/state/PasswordHash.js"
-import { serve } from "../entrances/Connected.js"
-import { turn } from "../Turn.js"
+import * as Spelling from "../../src/api/Spelling.ts"
+import { RaftCache, RedisServer } from "../../src/index.ts"
+import { connect, openMemory } from "../../src/promise/index.ts"
+import * as PasswordHash from "../../src/redis/state/PasswordHash.ts"
+import { serve } from "../entrances/Connected.ts"
+import { turn } from "../Turn.ts"
 
 const messageOf = (call: Promise<unknown>) => call.then(() => "", (error: Error) => error.message)
 

@@ -2,13 +2,13 @@
 import { Deferred, Effect, Option, Schema } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
-import { Connection } from "../../src/connect/client/Connection.js"
-import { RaftCache as Effects } from "../../src/index.js"
-import type { RaftCache, Transaction } from "../../src/promise/index.js"
-import { connect, json, openMemory } from "../../src/promise/index.js"
-import type { Cluster } from "../../src/testing/promise/index.js"
-import { failing, simulate } from "../../src/testing/promise/index.js"
-import { serve } from "../entrances/Connected.js"
+import { Connection } from "../../src/connect/client/Connection.ts"
+import { RaftCache as Effects } from "../../src/index.ts"
+import type { RaftCache, Transaction } from "../../src/promise/index.ts"
+import { connect, json, openMemory } from "../../src/promise/index.ts"
+import type { Cluster } from "../../src/testing/promise/index.ts"
+import { failing, simulate } from "../../src/testing/promise/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 const times = <A>(length: number, make: (at: number) => A): Array<A> =>
   Array.from({ length }, (_, at) => make(at))

@@ -1,8 +1,8 @@
 /** The option `inTransaction`. A context of `AsyncLocalStorage` stands for an open transaction. */
 import { AsyncLocalStorage } from "node:async_hooks"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
-import type { RaftCache } from "../../src/promise/index.js"
-import { json, openMemory } from "../../src/promise/index.js"
+import type { RaftCache } from "../../src/promise/index.ts"
+import { json, openMemory } from "../../src/promise/index.ts"
 
 const uncommitted = new AsyncLocalStorage<string>()
 const inTransaction = () => uncommitted.getStore() !== undefined

@@ -1,8 +1,8 @@
 import { getEventListeners } from "node:events"
 import { assert, describe, expect, it, onTestFinished } from "vitest"
-import { connect, json, open, openMemory } from "../../src/promise/index.js"
-import { connects, serve } from "../entrances/Connected.js"
-import { specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.js"
+import { connect, json, open, openMemory } from "../../src/promise/index.ts"
+import { connects, serve } from "../entrances/Connected.ts"
+import { specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.ts"
 
 const openAlone = async () => connects() ? connect({ at: await serve() }) : openMemory()
 

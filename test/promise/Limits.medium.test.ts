@@ -1,12 +1,12 @@
 /** The limits of docs/limits.md and of its reference, as the typed API meets them. */
 import { Effect } from "effect"
 import { describe, expect, it, onTestFinished } from "vitest"
-import { ARGUMENTS_LIMIT } from "../../src/contract/Command.js"
-import { RaftCache as Effects } from "../../src/index.js"
-import type { RaftCache } from "../../src/promise/index.js"
-import { connect, json, openMemory } from "../../src/promise/index.js"
-import { WAITED_KEYS_LIMIT } from "../../src/service/RequestRules.js"
-import { serve } from "../entrances/Connected.js"
+import { ARGUMENTS_LIMIT } from "../../src/contract/Command.ts"
+import { RaftCache as Effects } from "../../src/index.ts"
+import type { RaftCache } from "../../src/promise/index.ts"
+import { connect, json, openMemory } from "../../src/promise/index.ts"
+import { WAITED_KEYS_LIMIT } from "../../src/service/RequestRules.ts"
+import { serve } from "../entrances/Connected.ts"
 
 const KIB = 1024
 const MIB = 1024 * KIB

@@ -1,6 +1,6 @@
 import { Cause, Effect } from "effect"
 import { expect, it } from "vitest"
-import { logTo } from "../../src/promise/Opening.js"
+import { logTo } from "../../src/promise/Opening.ts"
 
 it("the option log gets the cause of an error in its message", () => {
   const lines: Array<string> = []

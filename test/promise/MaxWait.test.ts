@@ -1,9 +1,9 @@
 /** The option `maxWait` of a lease. All times are simulated. */
 import { expect, it } from "vitest"
-import type { Lease } from "../../src/promise/index.js"
-import { connect } from "../../src/promise/index.js"
-import type { Cluster } from "../../src/testing/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import type { Lease } from "../../src/promise/index.ts"
+import { connect } from "../../src/promise/index.ts"
+import type { Cluster } from "../../src/testing/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 
 const EXPIRED = { code: "Unavailable", reason: "Overloaded", timedOut: true }
 

@@ -1,8 +1,8 @@
 /** An application never holds the memory of the replica, nor the replica that of an application. */
 import { assert, describe, it } from "@effect/vitest"
 import { afterAll, beforeAll } from "vitest"
-import type { RaftCache } from "../../src/promise/index.js"
-import { openMemory } from "../../src/promise/index.js"
+import type { RaftCache } from "../../src/promise/index.ts"
+import { openMemory } from "../../src/promise/index.ts"
 
 let cache: RaftCache
 

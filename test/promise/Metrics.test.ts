@@ -3,8 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished } from "vitest"
-import { json, open, openMemory } from "../../src/promise/index.js"
-import { samplesOf } from "../live/metrics/Samples.js"
+import { json, open, openMemory } from "../../src/promise/index.ts"
+import { samplesOf } from "../live/metrics/Samples.ts"
 
 it("the metrics include the disk and the Redis server", async () => {
   const data = await mkdtemp(join(tmpdir(), "raftcache-test-"))

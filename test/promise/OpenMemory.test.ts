@@ -1,6 +1,6 @@
 /** The options of `openMemory`, as a program without types may write them. */
 import { assert, it } from "@effect/vitest"
-import { openMemory } from "../../src/promise/index.js"
+import { openMemory } from "../../src/promise/index.ts"
 
 it.each<readonly [unknown, string]>([
   [{ ttl: 5 }, "openMemory has no option ttl"],

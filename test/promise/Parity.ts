@@ -2,8 +2,8 @@
  * Does not compile if `raftcache/promise` lacks an operation of the embedded API for Effect, or has
  * it under another name.
  */
-import type * as Effects from "../../src/index.js"
-import type * as Promises from "../../src/promise/index.js"
+import type * as Effects from "../../src/index.ts"
+import type * as Promises from "../../src/promise/index.ts"
 
 /** `true` if there are no such names; otherwise the missing names. */
 type Without<Names, Known> = [Exclude<Names, Known>] extends [never] ? true : Exclude<Names, Known>

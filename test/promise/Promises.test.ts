@@ -1,7 +1,7 @@
 import { assert, describe, expect, it } from "@effect/vitest"
 import { afterAll, beforeAll } from "vitest"
-import type { RaftCache, Schema } from "../../src/promise/index.js"
-import { json, openMemory, RaftCacheError } from "../../src/promise/index.js"
+import type { RaftCache, Schema } from "../../src/promise/index.ts"
+import { json, openMemory, RaftCacheError } from "../../src/promise/index.ts"
 
 let cache: RaftCache
 

@@ -1,9 +1,9 @@
 /** A `refresh` that cannot store its value removes the older one. All times are simulated. */
 import { expect, it } from "vitest"
-import { VALUE_LIMIT_BYTES } from "../../src/contract/Command.js"
-import type { RaftCache } from "../../src/promise/index.js"
-import { connect, openMemory } from "../../src/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import { VALUE_LIMIT_BYTES } from "../../src/contract/Command.ts"
+import type { RaftCache } from "../../src/promise/index.ts"
+import { connect, openMemory } from "../../src/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 
 const options = { prefix: "price:", ttl: "1d", onError: () => {} } as const
 

@@ -1,13 +1,13 @@
 /** The option `refreshWait`. In virtual time, so the durations are exact. */
 import { Effect, ManagedRuntime } from "effect"
 import { describe, expect, it, vi } from "vitest"
-import { REVALIDATION_KEYS, REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.js"
-import { RaftCache as ForEffect } from "../../src/index.js"
-import type { CachedOptions, RaftCache } from "../../src/promise/index.js"
-import { connect, openMemory } from "../../src/promise/index.js"
-import type { Cluster } from "../../src/testing/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
-import { serve } from "../entrances/Connected.js"
+import { REVALIDATION_KEYS, REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.ts"
+import { RaftCache as ForEffect } from "../../src/index.ts"
+import type { CachedOptions, RaftCache } from "../../src/promise/index.ts"
+import { connect, openMemory } from "../../src/promise/index.ts"
+import type { Cluster } from "../../src/testing/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 const OPTIONS = { prefix: "p:", ttl: "30s", staleFor: "1d", refreshWait: "2s" } as const
 

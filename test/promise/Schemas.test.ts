@@ -1,8 +1,8 @@
 /** What is read from a collection equals what was written, or the write is refused. */
 import { assert, describe, expect, it } from "@effect/vitest"
 import { afterAll, beforeAll } from "vitest"
-import type { Collection, CollectionOptions, RaftCache, Schema } from "../../src/promise/index.js"
-import { json, openMemory } from "../../src/promise/index.js"
+import type { Collection, CollectionOptions, RaftCache, Schema } from "../../src/promise/index.ts"
+import { json, openMemory } from "../../src/promise/index.ts"
 
 let cache: RaftCache
 let made = 0

@@ -1,8 +1,8 @@
 /** The values that the adapter for Next.js stores without a claim take turns. */
 import { expect, it, onTestFinished } from "vitest"
-import { internalsOf } from "../../src/api/Stores.js"
-import { connect, openMemory } from "../../src/promise/index.js"
-import { serve } from "../entrances/Connected.js"
+import { internalsOf } from "../../src/api/Stores.ts"
+import { connect, openMemory } from "../../src/promise/index.ts"
+import { serve } from "../entrances/Connected.ts"
 
 const pageOf = (bytes: number) => ({
   payload: new Uint8Array(bytes),

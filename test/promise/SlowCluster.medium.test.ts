@@ -1,11 +1,11 @@
 /** `cached` on a cluster that answers all writes, but late. In virtual time. */
 import { Effect, ManagedRuntime } from "effect"
 import { afterEach, describe, expect, it, vi } from "vitest"
-import { internalsOf } from "../../src/api/Stores.js"
-import { RaftCache } from "../../src/index.js"
-import { connect } from "../../src/promise/index.js"
-import type { Cluster, Internals } from "../../src/testing/promise/Api.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import { internalsOf } from "../../src/api/Stores.ts"
+import { RaftCache } from "../../src/index.ts"
+import { connect } from "../../src/promise/index.ts"
+import type { Cluster, Internals } from "../../src/testing/promise/Api.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 import {
   millisOf,
   OPTIONS,
@@ -13,7 +13,7 @@ import {
   sleep,
   slowDown,
   withSlowWrites
-} from "./SlowWrites.js"
+} from "./SlowWrites.ts"
 
 const STALE = { ...OPTIONS, staleFor: "1m" } as const
 

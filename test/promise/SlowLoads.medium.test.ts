@@ -1,7 +1,7 @@
 import { expect, it } from "vitest"
-import { OVERDUE_LOADS } from "../../src/access/loading/Loads.js"
-import { connect } from "../../src/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import { OVERDUE_LOADS } from "../../src/access/loading/Loads.ts"
+import { connect } from "../../src/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 
 const afterHung = (hung: number) =>
   simulate({ seeds: 1, nodes: 1 }, async ({ url }) => {

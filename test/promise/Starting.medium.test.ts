@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { expect, it, onTestFinished, vi } from "vitest"
-import * as RedisClient from "../../src/live/RedisClient.js"
-import { connect, json, open, openMachine } from "../../src/promise/index.js"
-import { freePort } from "../live/tcp/RawPeer.js"
+import * as RedisClient from "../../src/live/RedisClient.ts"
+import { connect, json, open, openMachine } from "../../src/promise/index.ts"
+import { freePort } from "../live/tcp/RawPeer.ts"
 
 const log = () => {}
 

@@ -1,8 +1,8 @@
 /** The oracle for refreshes in the background: their bound holds, and no stale key starves. */
 import { expect, it } from "vitest"
-import { REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.js"
-import { connect } from "../../src/promise/index.js"
-import { simulate } from "../../src/testing/promise/index.js"
+import { REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.ts"
+import { connect } from "../../src/promise/index.ts"
+import { simulate } from "../../src/testing/promise/index.ts"
 
 const below = (count: number) => Math.floor(Math.random() * count)
 

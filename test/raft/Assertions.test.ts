@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Assertions from "../../src/raft/Assertions.js"
-import type { State } from "../../src/raft/State.js"
-import { follower, heartbeat, id, persist, receive } from "./Fixtures.js"
+import * as Assertions from "../../src/raft/Assertions.ts"
+import type { State } from "../../src/raft/State.ts"
+import { follower, heartbeat, id, persist, receive } from "./Fixtures.ts"
 
 /** Entries 1 to 3 of 5 are committed and applied. */
 const before = follower({ term: 2, vote: "n2", log: [1, 1, 1, 2, 2], commit: 3 })

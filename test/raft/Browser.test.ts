@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { buildSync } from "esbuild"
 import { fileURLToPath } from "node:url"
 import { createContext, runInContext } from "node:vm"
-import type * as Core from "../../src/raft/index.js"
+import type * as Core from "../../src/raft/index.ts"
 
 const entrance = fileURLToPath(new URL("../../src/raft/index.ts", import.meta.url))
 

@@ -1,10 +1,10 @@
 /** What a leader does for followers that are behind or far away, if its limits ask for it. */
 import { assert, describe, it } from "@effect/vitest"
-import type { Event } from "../../src/raft/Event.js"
-import * as Raft from "../../src/raft/Raft.js"
-import * as Window from "../../src/raft/replication/Window.js"
-import type { Limits, State } from "../../src/raft/State.js"
-import { defaultLimits } from "../../src/raft/State.js"
+import type { Event } from "../../src/raft/Event.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import * as Window from "../../src/raft/replication/Window.ts"
+import type { Limits, State } from "../../src/raft/State.ts"
+import { defaultLimits } from "../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -21,7 +21,7 @@ import {
   run,
   tick,
   unreachable
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

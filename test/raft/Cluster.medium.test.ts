@@ -3,9 +3,9 @@
  * RAFTCACHE_CLUSTER_SCHEDULES is their number, RAFTCACHE_CLUSTER_SEED the first seed.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { runs } from "../Long.js"
-import { turn } from "../Turn.js"
-import { Exploration } from "./Exploration.js"
+import { runs } from "../Long.ts"
+import { turn } from "../Turn.ts"
+import { Exploration } from "./Exploration.ts"
 
 const SCHEDULES = Number(process.env["RAFTCACHE_CLUSTER_SCHEDULES"] ?? runs(300))
 const FIRST_SEED = Number(process.env["RAFTCACHE_CLUSTER_SEED"] ?? 1)

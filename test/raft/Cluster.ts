@@ -2,12 +2,12 @@
  * Nodes and the messages in transit between them. Nothing happens unless a test asks for it.
  * Messages stay in the order in which they were sent, and links can be cut in one direction.
  */
-import type { Action } from "../../src/raft/Action.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { Event, NodeId, Ref } from "../../src/raft/Event.js"
-import type { Message } from "../../src/raft/Message.js"
-import type { Config, Recovered, State } from "../../src/raft/State.js"
-import { Shell } from "./Shell.js"
+import type { Action } from "../../src/raft/Action.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { Event, NodeId, Ref } from "../../src/raft/Event.ts"
+import type { Message } from "../../src/raft/Message.ts"
+import type { Config, Recovered, State } from "../../src/raft/State.ts"
+import { Shell } from "./Shell.ts"
 
 export interface Letter {
   readonly from: NodeId

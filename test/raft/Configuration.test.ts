@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Configurations from "../../src/raft/Configuration.js"
-import * as EffectiveConfiguration from "../../src/raft/membership/EffectiveConfiguration.js"
-import * as Raft from "../../src/raft/Raft.js"
-import type { Snapshot } from "../../src/raft/snapshots/Snapshot.js"
-import * as States from "../../src/raft/State.js"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import * as EffectiveConfiguration from "../../src/raft/membership/EffectiveConfiguration.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import type { Snapshot } from "../../src/raft/snapshots/Snapshot.ts"
+import * as States from "../../src/raft/State.ts"
 import {
   actionsOf,
   append,
@@ -24,7 +24,7 @@ import {
   propose,
   receive,
   run
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

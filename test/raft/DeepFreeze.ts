@@ -3,11 +3,11 @@
  * input, and one whose result depends on anything else.
  */
 import { assert } from "@effect/vitest"
-import type { Action } from "../../src/raft/Action.js"
-import type { Event } from "../../src/raft/Event.js"
-import { Log } from "../../src/raft/Log.js"
-import * as Raft from "../../src/raft/Raft.js"
-import type { State } from "../../src/raft/State.js"
+import type { Action } from "../../src/raft/Action.ts"
+import type { Event } from "../../src/raft/Event.ts"
+import { Log } from "../../src/raft/Log.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import type { State } from "../../src/raft/State.ts"
 
 /** A frozen value has only frozen parts, because no other code freezes values. */
 export const deepFreeze = <A>(value: A): A => {

@@ -1,7 +1,7 @@
 /**
  * Random numbers for tests. A run depends only on its seed, so a failure can be reproduced.
  */
-import * as Random from "../../src/raft/Random.js"
+import * as Random from "../../src/raft/Random.ts"
 
 export class Dice {
   #word: number

@@ -39,7 +39,7 @@ import {
   TIMEOUT_TICKS,
   voteRequest,
   voteResponse
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -3,16 +3,16 @@
  * faults end for at least a majority, and the cluster must become idle within bounds. Oracles.ts
  * checks every step.
  */
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { Index } from "../../src/raft/EntryId.js"
-import type { NodeId } from "../../src/raft/Event.js"
-import { Cluster } from "./Cluster.js"
-import { Dice } from "./Dice.js"
-import { insist } from "./Insist.js"
-import { isMajority, Oracles } from "./Oracles.js"
-import type { Shell } from "./Shell.js"
-import * as Swarm from "./Swarm.js"
-import { ELECTION_TICKS } from "./Swarm.js"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { Index } from "../../src/raft/EntryId.ts"
+import type { NodeId } from "../../src/raft/Event.ts"
+import { Cluster } from "./Cluster.ts"
+import { Dice } from "./Dice.ts"
+import { insist } from "./Insist.ts"
+import { isMajority, Oracles } from "./Oracles.ts"
+import type { Shell } from "./Shell.ts"
+import * as Swarm from "./Swarm.ts"
+import { ELECTION_TICKS } from "./Swarm.ts"
 
 /** Number of ticks without faults after which the cluster must be idle. */
 const CALM_TICKS = 40 * ELECTION_TICKS

@@ -4,11 +4,11 @@
  * term with a no-op instead of an empty append, and has a separate message for heartbeats.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Entry } from "../../src/raft/Entry.js"
-import * as Log from "../../src/raft/Log.js"
-import * as Raft from "../../src/raft/Raft.js"
-import type { State } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
+import type { Entry } from "../../src/raft/Entry.ts"
+import * as Log from "../../src/raft/Log.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import type { State } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -42,7 +42,7 @@ import {
   TIMEOUT_TICKS,
   voteRequest,
   voteResponse
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -5,20 +5,20 @@
  * The node under test is n1 of n1, n2, n3. It starts an election after 15 ticks (timeouts are 10 to
  * 19 ticks). A leader sends a heartbeat every 2 ticks. The command at index i is the single byte i.
  */
-import type { Action, HardState, Observation, Outcome, Persist } from "../../src/raft/Action.js"
-import type { Configuration } from "../../src/raft/Configuration.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { Entry } from "../../src/raft/Entry.js"
-import * as Entries from "../../src/raft/Entry.js"
-import type { EntryId, Index, Term } from "../../src/raft/EntryId.js"
-import * as EntryIds from "../../src/raft/EntryId.js"
-import type { Event, NodeId, Propose, Ref } from "../../src/raft/Event.js"
-import type { Append, Message } from "../../src/raft/Message.js"
-import * as Raft from "../../src/raft/Raft.js"
-import type { Config, Limits, State } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import * as DeepFreeze from "./DeepFreeze.js"
-import { checkCounters } from "./Invariants.js"
+import type { Action, HardState, Observation, Outcome, Persist } from "../../src/raft/Action.ts"
+import type { Configuration } from "../../src/raft/Configuration.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { Entry } from "../../src/raft/Entry.ts"
+import * as Entries from "../../src/raft/Entry.ts"
+import type { EntryId, Index, Term } from "../../src/raft/EntryId.ts"
+import * as EntryIds from "../../src/raft/EntryId.ts"
+import type { Event, NodeId, Propose, Ref } from "../../src/raft/Event.ts"
+import type { Append, Message } from "../../src/raft/Message.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import type { Config, Limits, State } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import * as DeepFreeze from "./DeepFreeze.ts"
+import { checkCounters } from "./Invariants.ts"
 
 export const TIMEOUT_TICKS = 15
 

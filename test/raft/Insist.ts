@@ -1,5 +1,5 @@
-import type { Entry } from "../../src/raft/Entry.js"
-import * as Entries from "../../src/raft/Entry.js"
+import type { Entry } from "../../src/raft/Entry.ts"
+import * as Entries from "../../src/raft/Entry.ts"
 
 /**
  * An assertion for the inner loops of random tests. Chai's assertions would take 90% of their time.

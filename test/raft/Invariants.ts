@@ -2,15 +2,15 @@
  * Invariants of one node after every step, whatever messages it has received. These are the
  * comments of State.ts and Progress.ts as code. They include those that stop a node (Assertions.ts).
  */
-import type { Action } from "../../src/raft/Action.js"
-import * as Assertions from "../../src/raft/Assertions.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import * as Log from "../../src/raft/Log.js"
-import * as Raft from "../../src/raft/Raft.js"
-import type { State } from "../../src/raft/State.js"
-import * as Validity from "../../src/raft/Validity.js"
-import * as CounterOracle from "../../src/sim/oracles/process/CounterOracle.js"
-import { areEqual, defined, insist } from "./Insist.js"
+import type { Action } from "../../src/raft/Action.ts"
+import * as Assertions from "../../src/raft/Assertions.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import * as Log from "../../src/raft/Log.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import type { State } from "../../src/raft/State.ts"
+import * as Validity from "../../src/raft/Validity.ts"
+import * as CounterOracle from "../../src/sim/oracles/process/CounterOracle.ts"
+import { areEqual, defined, insist } from "./Insist.ts"
 
 const isAscending = (values: ReadonlyArray<number>): boolean =>
   values.every((value, i) => i === 0 || value >= (values[i - 1] ?? 0))

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import { defaultLimits, nodeLimits } from "../../src/raft/Limits.js"
+import { defaultLimits, nodeLimits } from "../../src/raft/Limits.ts"
 
 const OFF = { aheadBytes: 0, retentionFactor: 0, tailBytes: Infinity }
 

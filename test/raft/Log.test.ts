@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Entry } from "../../src/raft/Entry.js"
-import { equals } from "../../src/raft/Entry.js"
-import * as Log from "../../src/raft/Log.js"
-import { Dice } from "./Dice.js"
-import { command, commands, id } from "./Fixtures.js"
-import { insist } from "./Insist.js"
+import type { Entry } from "../../src/raft/Entry.ts"
+import { equals } from "../../src/raft/Entry.ts"
+import * as Log from "../../src/raft/Log.ts"
+import { Dice } from "./Dice.ts"
+import { command, commands, id } from "./Fixtures.ts"
+import { insist } from "./Insist.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -1,14 +1,14 @@
 /** A core that keeps only the tail of its log in memory. Each command here counts 33 bytes. */
 import { describe, expect, it } from "vitest"
-import type { Entry } from "../../src/raft/Entry.js"
-import * as Entries from "../../src/raft/Entry.js"
-import type { Event } from "../../src/raft/Event.js"
-import * as Log from "../../src/raft/Log.js"
-import * as LogCompaction from "../../src/raft/snapshots/LogCompaction.js"
-import * as Snapshots from "../../src/raft/snapshots/Snapshot.js"
-import type { Limits } from "../../src/raft/State.js"
-import { defaultLimits } from "../../src/raft/State.js"
-import { Dice } from "./Dice.js"
+import type { Entry } from "../../src/raft/Entry.ts"
+import * as Entries from "../../src/raft/Entry.ts"
+import type { Event } from "../../src/raft/Event.ts"
+import * as Log from "../../src/raft/Log.ts"
+import * as LogCompaction from "../../src/raft/snapshots/LogCompaction.ts"
+import * as Snapshots from "../../src/raft/snapshots/Snapshot.ts"
+import type { Limits } from "../../src/raft/State.ts"
+import { defaultLimits } from "../../src/raft/State.ts"
+import { Dice } from "./Dice.ts"
 import {
   accepted,
   actionsOf,
@@ -29,7 +29,7 @@ import {
   run,
   send,
   unreachable
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const limits = { ...defaultLimits, tailBytes: 70 }
 

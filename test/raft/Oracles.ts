@@ -3,18 +3,18 @@
  * and whatever nodes crashed. They are checked against the messages that nodes sent and the
  * contents of their disks, not against their state in memory.
  */
-import type { Observation, Outcome, Reply, Send } from "../../src/raft/Action.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { Entry } from "../../src/raft/Entry.js"
-import * as Entries from "../../src/raft/Entry.js"
-import type { Index, Term } from "../../src/raft/EntryId.js"
-import type { NodeId, Ref } from "../../src/raft/Event.js"
-import * as Log from "../../src/raft/Log.js"
-import type { Recovered } from "../../src/raft/State.js"
-import type { Cluster, Happened } from "./Cluster.js"
-import { areEqual, defined, insist } from "./Insist.js"
-import * as Invariants from "./Invariants.js"
-import type { Shell } from "./Shell.js"
+import type { Observation, Outcome, Reply, Send } from "../../src/raft/Action.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { Entry } from "../../src/raft/Entry.ts"
+import * as Entries from "../../src/raft/Entry.ts"
+import type { Index, Term } from "../../src/raft/EntryId.ts"
+import type { NodeId, Ref } from "../../src/raft/Event.ts"
+import * as Log from "../../src/raft/Log.ts"
+import type { Recovered } from "../../src/raft/State.ts"
+import type { Cluster, Happened } from "./Cluster.ts"
+import { areEqual, defined, insist } from "./Insist.ts"
+import * as Invariants from "./Invariants.ts"
+import type { Shell } from "./Shell.ts"
 
 interface Request {
   readonly node: NodeId

@@ -3,16 +3,16 @@
  * RAFTCACHE_RANDOM_SEQUENCES is the number of sequences, RAFTCACHE_RANDOM_SEED the first seed.
  */
 import { describe, it } from "@effect/vitest"
-import type { State } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import { runs } from "../Long.js"
-import { turn } from "../Turn.js"
-import * as DeepFreeze from "./DeepFreeze.js"
-import { Dice } from "./Dice.js"
-import * as Fixtures from "./Fixtures.js"
-import { insist } from "./Insist.js"
-import * as Invariants from "./Invariants.js"
-import * as RandomEvents from "./RandomEvents.js"
+import type { State } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import { runs } from "../Long.ts"
+import { turn } from "../Turn.ts"
+import * as DeepFreeze from "./DeepFreeze.ts"
+import { Dice } from "./Dice.ts"
+import * as Fixtures from "./Fixtures.ts"
+import { insist } from "./Insist.ts"
+import * as Invariants from "./Invariants.ts"
+import * as RandomEvents from "./RandomEvents.ts"
 
 const SEQUENCES = Number(process.env["RAFTCACHE_RANDOM_SEQUENCES"] ?? runs(3_000))
 const FIRST_SEED = Number(process.env["RAFTCACHE_RANDOM_SEED"] ?? 1)

@@ -2,17 +2,17 @@
  * Random events for a node: messages that a correct peer could send, with terms and indexes close
  * to the node's own, and messages that no correct peer would send.
  */
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { Entry } from "../../src/raft/Entry.js"
-import * as Entries from "../../src/raft/Entry.js"
-import type { EntryId, Index, Term } from "../../src/raft/EntryId.js"
-import * as EntryIds from "../../src/raft/EntryId.js"
-import type { Event, NodeId } from "../../src/raft/Event.js"
-import * as Log from "../../src/raft/Log.js"
-import type { Message } from "../../src/raft/Message.js"
-import type { Snapshot } from "../../src/raft/snapshots/Snapshot.js"
-import type { State } from "../../src/raft/State.js"
-import type { Dice } from "./Dice.js"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { Entry } from "../../src/raft/Entry.ts"
+import * as Entries from "../../src/raft/Entry.ts"
+import type { EntryId, Index, Term } from "../../src/raft/EntryId.ts"
+import * as EntryIds from "../../src/raft/EntryId.ts"
+import type { Event, NodeId } from "../../src/raft/Event.ts"
+import * as Log from "../../src/raft/Log.ts"
+import type { Message } from "../../src/raft/Message.ts"
+import type { Snapshot } from "../../src/raft/snapshots/Snapshot.ts"
+import type { State } from "../../src/raft/State.ts"
+import type { Dice } from "./Dice.ts"
 
 const HUGE = Number.MAX_SAFE_INTEGER
 

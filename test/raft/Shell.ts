@@ -2,14 +2,14 @@
  * The smallest shell that fulfils the core's contract (Action.ts). Writes become durable only when
  * a test says so. The state machine is the list of applied entries.
  */
-import type { Action, Persist } from "../../src/raft/Action.js"
-import * as Assertions from "../../src/raft/Assertions.js"
-import type { Entry } from "../../src/raft/Entry.js"
-import type { Event } from "../../src/raft/Event.js"
-import * as Raft from "../../src/raft/Raft.js"
-import type { Config, Recovered, State } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import * as DeepFreeze from "./DeepFreeze.js"
+import type { Action, Persist } from "../../src/raft/Action.ts"
+import * as Assertions from "../../src/raft/Assertions.ts"
+import type { Entry } from "../../src/raft/Entry.ts"
+import type { Event } from "../../src/raft/Event.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import type { Config, Recovered, State } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import * as DeepFreeze from "./DeepFreeze.ts"
 
 /** The contents of a disk after one more write. */
 export const written = (disk: Recovered, write: Persist): Recovered => ({

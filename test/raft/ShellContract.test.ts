@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Assertions from "../../src/raft/Assertions.js"
-import type { Event } from "../../src/raft/Event.js"
-import type { State } from "../../src/raft/State.js"
-import { applied, follower, id, leader, persisted, propose, run, tick } from "./Fixtures.js"
+import * as Assertions from "../../src/raft/Assertions.ts"
+import type { Event } from "../../src/raft/Event.ts"
+import type { State } from "../../src/raft/State.ts"
+import { applied, follower, id, leader, persisted, propose, run, tick } from "./Fixtures.ts"
 
 /** Entries 1 to 5 are committed. The shell has applied 1 to 3, and was asked to apply 4 and 5. */
 const applying = (): State => {

@@ -3,18 +3,18 @@
  * sends them, and how a follower installs them.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Action, SendChunk } from "../../src/raft/Action.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import * as Entries from "../../src/raft/Entry.js"
-import type { Index } from "../../src/raft/EntryId.js"
-import type { Event, SnapshotHold } from "../../src/raft/Event.js"
-import type { Message } from "../../src/raft/Message.js"
-import * as Raft from "../../src/raft/Raft.js"
-import type { Snapshot } from "../../src/raft/snapshots/Snapshot.js"
-import * as Snapshots from "../../src/raft/snapshots/Snapshot.js"
-import * as SnapshotSending from "../../src/raft/snapshots/SnapshotSending.js"
-import type { State } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
+import type { Action, SendChunk } from "../../src/raft/Action.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import * as Entries from "../../src/raft/Entry.ts"
+import type { Index } from "../../src/raft/EntryId.ts"
+import type { Event, SnapshotHold } from "../../src/raft/Event.ts"
+import type { Message } from "../../src/raft/Message.ts"
+import * as Raft from "../../src/raft/Raft.ts"
+import type { Snapshot } from "../../src/raft/snapshots/Snapshot.ts"
+import * as Snapshots from "../../src/raft/snapshots/Snapshot.ts"
+import * as SnapshotSending from "../../src/raft/snapshots/SnapshotSending.ts"
+import type { State } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -39,7 +39,7 @@ import {
   send,
   tick,
   unreachable
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

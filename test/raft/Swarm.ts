@@ -2,9 +2,9 @@
  * The options of a random schedule, drawn before it begins: which faults occur, and how often. A
  * schedule with all faults at once seldom makes progress (swarm testing).
  */
-import type { Limits } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import type { Dice } from "./Dice.js"
+import type { Limits } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import type { Dice } from "./Dice.ts"
 
 export const ELECTION_TICKS = 3
 

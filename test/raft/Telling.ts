@@ -2,14 +2,14 @@
  * Describes each action of a node in one line. A position is written as term/index, an entry as
  * term/index=command: 2/7=x, or 2/7=noop.
  */
-import type { Action, HardState, Observation, Outcome, Persist } from "../../src/raft/Action.js"
-import * as Configurations from "../../src/raft/Configuration.js"
-import type { Entry } from "../../src/raft/Entry.js"
-import type { EntryId } from "../../src/raft/EntryId.js"
-import * as Log from "../../src/raft/Log.js"
-import type { Message, PreVoteResponse, VoteResponse } from "../../src/raft/Message.js"
-import type { Snapshot } from "../../src/raft/snapshots/Snapshot.js"
-import type { Shell } from "./Shell.js"
+import type { Action, HardState, Observation, Outcome, Persist } from "../../src/raft/Action.ts"
+import * as Configurations from "../../src/raft/Configuration.ts"
+import type { Entry } from "../../src/raft/Entry.ts"
+import type { EntryId } from "../../src/raft/EntryId.ts"
+import * as Log from "../../src/raft/Log.ts"
+import type { Message, PreVoteResponse, VoteResponse } from "../../src/raft/Message.ts"
+import type { Snapshot } from "../../src/raft/snapshots/Snapshot.ts"
+import type { Shell } from "./Shell.ts"
 
 const position = ({ index, term }: EntryId): string => `${term}/${index}`
 

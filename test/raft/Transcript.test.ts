@@ -6,7 +6,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
-import * as Transcript from "./Transcript.js"
+import * as Transcript from "./Transcript.ts"
 
 const folder = fileURLToPath(new URL("./transcripts/", import.meta.url))
 

@@ -23,16 +23,16 @@
  *     unreachable n1 n2             tells n1 that its connection to n2 is lost
  *     show                          shows the state of every node
  */
-import * as Entries from "../../src/raft/Entry.js"
-import type { Index, Term } from "../../src/raft/EntryId.js"
-import type { Event, NodeId, Ref } from "../../src/raft/Event.js"
-import type { Recovered } from "../../src/raft/State.js"
-import * as States from "../../src/raft/State.js"
-import type { Happened, Letter } from "./Cluster.js"
-import { Cluster } from "./Cluster.js"
-import { Oracles } from "./Oracles.js"
-import type { Shell } from "./Shell.js"
-import * as Telling from "./Telling.js"
+import * as Entries from "../../src/raft/Entry.ts"
+import type { Index, Term } from "../../src/raft/EntryId.ts"
+import type { Event, NodeId, Ref } from "../../src/raft/Event.ts"
+import type { Recovered } from "../../src/raft/State.ts"
+import * as States from "../../src/raft/State.ts"
+import type { Happened, Letter } from "./Cluster.ts"
+import { Cluster } from "./Cluster.ts"
+import { Oracles } from "./Oracles.ts"
+import type { Shell } from "./Shell.ts"
+import * as Telling from "./Telling.ts"
 
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, (each) => each.charCodeAt(0))
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Message } from "../../src/raft/Message.js"
-import * as Validity from "../../src/raft/Validity.js"
+import type { Message } from "../../src/raft/Message.ts"
+import * as Validity from "../../src/raft/Validity.ts"
 import {
   accepted,
   append,
@@ -18,7 +18,7 @@ import {
   rejected,
   voteRequest,
   voteResponse
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const isValid = (message: unknown): boolean => Validity.isValid(message as Message)
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { EntryId } from "../../src/raft/EntryId.js"
-import * as Raft from "../../src/raft/Raft.js"
+import type { EntryId } from "../../src/raft/EntryId.ts"
+import * as Raft from "../../src/raft/Raft.ts"
 import {
   actionsOf,
   becameFollower,
@@ -22,7 +22,7 @@ import {
   TIMEOUT_TICKS,
   voteRequest,
   voteResponse
-} from "./Fixtures.js"
+} from "./Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -4,8 +4,8 @@
  * else.
  */
 import type * as Net from "node:net"
-import * as Reply from "./conversations/Reply.js"
-import { RawClient, request } from "./RawClient.js"
+import * as Reply from "./conversations/Reply.ts"
+import { RawClient, request } from "./RawClient.ts"
 
 type Words = ReadonlyArray<string>
 

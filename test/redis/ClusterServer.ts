@@ -1,13 +1,13 @@
 import { Clock, Effect, Exit, Fiber, FiberSet, Logger, Scope } from "effect"
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as Serving from "../../src/redis/server/Serving.js"
-import { Endpoints } from "../../src/service/Endpoints.js"
-import { EventLoop } from "../../src/service/EventLoop.js"
-import type { Acceptor, Handlers } from "../../src/service/Socket.js"
-import { Listener } from "../../src/service/Socket.js"
-import { OPTIONS } from "../../src/sim/redis/RedisClients.js"
-import type * as TestCluster from "../node/TestCluster.js"
-import { FakeNode } from "./FakeNode.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import * as Serving from "../../src/redis/server/Serving.ts"
+import { Endpoints } from "../../src/service/Endpoints.ts"
+import { EventLoop } from "../../src/service/EventLoop.ts"
+import type { Acceptor, Handlers } from "../../src/service/Socket.ts"
+import { Listener } from "../../src/service/Socket.ts"
+import { OPTIONS } from "../../src/sim/redis/RedisClients.ts"
+import type * as TestCluster from "../node/TestCluster.ts"
+import { FakeNode } from "./FakeNode.ts"
 
 /** A Redis server on `id` that has no real socket or timer. */
 export const serve = (

@@ -1,13 +1,13 @@
 /** A client without a connection: messages wait until the test reads them. */
 import * as Net from "node:net"
-import { Socket } from "../../src/live/Transport.js"
-import type { Client } from "../../src/redis/state/ConnectedClient.js"
-import * as ConnectedClient from "../../src/redis/state/ConnectedClient.js"
-import type { WriteReply } from "../../src/wire/RespReply.js"
-import { Writer } from "../../src/wire/RespReply.js"
-import { textOf } from "../wire/ReplyText.js"
-import type { Told } from "./Invalidations.js"
-import * as Invalidations from "./Invalidations.js"
+import { Socket } from "../../src/live/Transport.ts"
+import type { Client } from "../../src/redis/state/ConnectedClient.ts"
+import * as ConnectedClient from "../../src/redis/state/ConnectedClient.ts"
+import type { WriteReply } from "../../src/wire/RespReply.ts"
+import { Writer } from "../../src/wire/RespReply.ts"
+import { textOf } from "../wire/ReplyText.ts"
+import type { Told } from "./Invalidations.ts"
+import * as Invalidations from "./Invalidations.ts"
 
 export class FakeClient {
   readonly client: Client

@@ -1,5 +1,5 @@
 /** Reads the push messages of client-side caching (RESP3) as values. */
-import * as Reply from "./conversations/Reply.js"
+import * as Reply from "./conversations/Reply.ts"
 
 /** The invalidated keys, all keys, or a broken redirection. */
 export type Told = ReadonlyArray<string> | "all" | "broken"

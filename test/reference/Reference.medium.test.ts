@@ -1,8 +1,8 @@
 /** `npm run test:medium` and `npm run docs` install TypeDoc for this test. */
 import { join } from "node:path"
 import { assert, it } from "vitest"
-import { read } from "../docs/Markdown.js"
-import { Program } from "../process/Program.js"
+import { read } from "../docs/Markdown.ts"
+import { Program } from "../process/Program.ts"
 
 it("docs/reference has the current declarations of every entry point", async () => {
   const program = new Program(["--check"], { script: join(import.meta.dirname, "reference.mjs") })

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import * as Members from "../../src/service/Members.js"
+import * as Members from "../../src/service/Members.ts"
 
 describe("a list of members", () => {
   it("has the form id=host:port, separated by commas, with IPv6 addresses in brackets", () => {

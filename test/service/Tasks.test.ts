@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Effect } from "effect"
-import * as Tasks from "../../src/service/Tasks.js"
-import { askSchedulersLate } from "./OtherEffect.js"
+import * as Tasks from "../../src/service/Tasks.ts"
+import { askSchedulersLate } from "./OtherEffect.ts"
 
 const make = () => {
   const queue: Array<readonly [Tasks.Task, priority: number]> = []

@@ -1,10 +1,10 @@
 /** The oracle `watch`, on a transaction that is aborted although its key has kept its value. */
 import { expect, it } from "vitest"
-import * as Command from "../../src/contract/Command.js"
-import { NEWEST } from "../../src/raft/FeatureLevel.js"
-import { ConnectionOracle } from "../../src/sim/redis/ConnectionOracle.js"
-import { LogView } from "../../src/sim/redis/LogView.js"
-import { application } from "../../src/sim/redis/RedisApplication.js"
+import * as Command from "../../src/contract/Command.ts"
+import { NEWEST } from "../../src/raft/FeatureLevel.ts"
+import { ConnectionOracle } from "../../src/sim/redis/ConnectionOracle.ts"
+import { LogView } from "../../src/sim/redis/LogView.ts"
+import { application } from "../../src/sim/redis/RedisApplication.ts"
 
 const TWICE = "for _ = 1, 2 do redis.call(unpack(ARGV)) end"
 

@@ -1,4 +1,4 @@
-import type { Application } from "../../src/sim/index.js"
+import type { Application } from "../../src/sim/index.ts"
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text)
 const decode = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as State from "../../src/raft/State.js"
-import type { NodeState } from "../../src/sim/engine/Trace.js"
-import type { Fault } from "../../src/sim/faults/Scenario.js"
-import * as Simulation from "../../src/sim/Simulation.js"
-import * as Scenarios from "./Scenarios.js"
+import * as State from "../../src/raft/State.ts"
+import type { NodeState } from "../../src/sim/engine/Trace.ts"
+import type { Fault } from "../../src/sim/faults/Scenario.ts"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import * as Scenarios from "./Scenarios.ts"
 
 const RUN_MILLIS = 600_000
 const WRITE_MILLIS = 500

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
-import { Check, Replay, Simulation } from "../../src/sim/index.js"
-import { bank, careful, careless } from "./Bank.js"
+import { Check, Replay, Simulation } from "../../src/sim/index.ts"
+import { bank, careful, careless } from "./Bank.ts"
 
 const read = (path: string): string =>
   readFileSync(fileURLToPath(new URL(path, import.meta.url)), "utf8")

@@ -2,10 +2,10 @@
  * An application that only counts, a small cluster for it, and faulty variants of it: for tests of
  * what happens after a failure.
  */
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import { defaultLimits } from "../../src/raft/State.js"
-import type { Application, Invariant, Machine } from "../../src/sim/Application.js"
-import type { Scenario } from "../../src/sim/faults/Scenario.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import { defaultLimits } from "../../src/raft/State.ts"
+import type { Application, Invariant, Machine } from "../../src/sim/Application.ts"
+import type { Scenario } from "../../src/sim/faults/Scenario.ts"
 
 const machine = (): Machine => {
   let count = 0

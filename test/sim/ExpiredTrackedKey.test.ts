@@ -1,11 +1,11 @@
 /** The oracle `invalidated`, on a client that still caches a value after a reply has shown more. */
 import { expect, it } from "vitest"
-import * as Command from "../../src/contract/Command.js"
-import { NEWEST } from "../../src/raft/FeatureLevel.js"
-import { LogView } from "../../src/sim/redis/LogView.js"
-import { PushOracle } from "../../src/sim/redis/PushOracle.js"
-import { application } from "../../src/sim/redis/RedisApplication.js"
-import { EXPIRING } from "../../src/sim/redis/RedisRequests.js"
+import * as Command from "../../src/contract/Command.ts"
+import { NEWEST } from "../../src/raft/FeatureLevel.ts"
+import { LogView } from "../../src/sim/redis/LogView.ts"
+import { PushOracle } from "../../src/sim/redis/PushOracle.ts"
+import { application } from "../../src/sim/redis/RedisApplication.ts"
+import { EXPIRING } from "../../src/sim/redis/RedisRequests.ts"
 
 const call = (...words: Array<string>) => Command.encodeCall(Command.words(...words))
 const time = (millis: number) => Command.encode({ _tag: "Time", millis })

@@ -1,10 +1,10 @@
 /** Scripted runs in which the disk of n2 hangs, for cases that few seeds reach. */
 import { expect, it } from "vitest"
-import type { Limits } from "../../src/raft/Limits.js"
-import { defaultLimits } from "../../src/raft/Limits.js"
-import type { Fault, Scenario } from "../../src/sim/faults/Scenario.js"
-import * as Simulation from "../../src/sim/Simulation.js"
-import { fault, operation, scenario, set } from "./Scenarios.js"
+import type { Limits } from "../../src/raft/Limits.ts"
+import { defaultLimits } from "../../src/raft/Limits.ts"
+import type { Fault, Scenario } from "../../src/sim/faults/Scenario.ts"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import { fault, operation, scenario, set } from "./Scenarios.ts"
 
 const HUNG = 1
 const SMALL = { aheadBytes: 4_000, inflightBytes: 2_000, windowsBytes: 2_000 }

@@ -2,10 +2,10 @@
  * Leases of nodes with different election timeouts, as during a rolling change of the setting.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as FeatureLevel from "../../src/raft/FeatureLevel.js"
-import type { Start } from "../../src/sim/faults/Scenario.js"
-import * as Simulation from "../../src/sim/Simulation.js"
-import * as Scenarios from "./Scenarios.js"
+import * as FeatureLevel from "../../src/raft/FeatureLevel.ts"
+import type { Start } from "../../src/sim/faults/Scenario.ts"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import * as Scenarios from "./Scenarios.ts"
 
 const SHORT_MILLIS = 300
 const LONG_MILLIS = 3_000

@@ -1,8 +1,8 @@
 /** The oracle `planned-stop`, on a connection whose only request is refused at 200 microseconds. */
 import { expect, it } from "vitest"
-import { REFUSALS } from "../../src/redis/server/Refusals.js"
-import { ConnectionOracle } from "../../src/sim/redis/ConnectionOracle.js"
-import * as Replies from "../../src/sim/redis/Replies.js"
+import { REFUSALS } from "../../src/redis/server/Refusals.ts"
+import { ConnectionOracle } from "../../src/sim/redis/ConnectionOracle.ts"
+import * as Replies from "../../src/sim/redis/Replies.ts"
 
 const violationsOf = (stopMicros: number) => {
   const found: Array<string> = []

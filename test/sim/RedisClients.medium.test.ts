@@ -1,8 +1,8 @@
 import { assert, it } from "@effect/vitest"
 import { Result } from "effect"
-import { application } from "../../src/sim/redis/RedisApplication.js"
-import * as Replay from "../../src/sim/report/Replay.js"
-import * as Simulation from "../../src/sim/Simulation.js"
+import { application } from "../../src/sim/redis/RedisApplication.ts"
+import * as Replay from "../../src/sim/report/Replay.ts"
+import * as Simulation from "../../src/sim/Simulation.ts"
 
 it("a run with Redis clients violates no invariant, and is repeated by its replay file", () => {
   const report = Simulation.simulate({ seed: 3, application })

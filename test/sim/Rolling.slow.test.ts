@@ -3,8 +3,8 @@
  * must succeed.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Simulation from "../../src/sim/Simulation.js"
-import * as Scenarios from "./Scenarios.js"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import * as Scenarios from "./Scenarios.ts"
 
 const CLIENTS = 6
 const GAP_MILLIS = 20

@@ -3,15 +3,15 @@
  * change, and functions that run effects in it.
  */
 import { Effect, Exit, type Fiber } from "effect"
-import * as Command from "../../src/contract/Command.js"
-import * as State from "../../src/raft/State.js"
-import type { Request } from "../../src/sim/Application.js"
-import * as Chooser from "../../src/sim/engine/Chooser.js"
-import { SimScheduler } from "../../src/sim/engine/SimScheduler.js"
-import { NO_NODE } from "../../src/sim/engine/Timeline.js"
-import type { TraceEvent } from "../../src/sim/engine/Trace.js"
-import { World } from "../../src/sim/engine/World.js"
-import type { Fault, FaultKind, Link, Operation, Scenario } from "../../src/sim/faults/Scenario.js"
+import * as Command from "../../src/contract/Command.ts"
+import * as State from "../../src/raft/State.ts"
+import type { Request } from "../../src/sim/Application.ts"
+import * as Chooser from "../../src/sim/engine/Chooser.ts"
+import { SimScheduler } from "../../src/sim/engine/SimScheduler.ts"
+import { NO_NODE } from "../../src/sim/engine/Timeline.ts"
+import type { TraceEvent } from "../../src/sim/engine/Trace.ts"
+import { World } from "../../src/sim/engine/World.ts"
+import type { Fault, FaultKind, Link, Operation, Scenario } from "../../src/sim/faults/Scenario.ts"
 
 /** Three nodes without any requests. */
 export const calm: Scenario = {

@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Application, Machine } from "../../src/sim/Application.js"
-import { application as cache } from "../../src/sim/cache/CacheApplication.js"
-import * as Decisions from "../../src/sim/engine/DecisionLog.js"
-import type { Scenario, Schedule } from "../../src/sim/faults/Scenario.js"
-import * as Swarm from "../../src/sim/faults/Swarm.js"
-import type { Report } from "../../src/sim/report/Report.js"
-import * as Simulation from "../../src/sim/Simulation.js"
-import { runs } from "../Long.js"
-import * as Scenarios from "./Scenarios.js"
+import type { Application, Machine } from "../../src/sim/Application.ts"
+import { application as cache } from "../../src/sim/cache/CacheApplication.ts"
+import * as Decisions from "../../src/sim/engine/DecisionLog.ts"
+import type { Scenario, Schedule } from "../../src/sim/faults/Scenario.ts"
+import * as Swarm from "../../src/sim/faults/Swarm.ts"
+import type { Report } from "../../src/sim/report/Report.ts"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import { runs } from "../Long.ts"
+import * as Scenarios from "./Scenarios.ts"
 
 /** The reports of the first seeds. */
 const reports = Array.from({ length: runs(40) }, (_, at) => Simulation.simulate({ seed: at + 1 }))

@@ -4,8 +4,8 @@
  * acknowledged may be missing.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Simulation from "../../src/sim/Simulation.js"
-import { fault, operations, scenario } from "./Scenarios.js"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import { fault, operations, scenario } from "./Scenarios.ts"
 
 describe("a node whose sync has failed", () => {
   it.each([0, 1, 2])("keeps everything that it acknowledges after its restart: n%i", (node) => {

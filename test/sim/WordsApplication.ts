@@ -2,12 +2,12 @@
  * A small key-value store with some commands of the cache, for simulated clusters whose client
  * histories are checked by the linearizability search.
  */
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import type { Application, Machine } from "../../src/sim/Application.js"
-import type { Operation, State } from "../../src/sim/oracles/LinearizabilitySearch.js"
-import type { Report } from "../../src/sim/report/Report.js"
-import type { Answer, Words } from "../chaos/RedisKey.js"
-import { evaluate } from "../chaos/RedisKey.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import type { Application, Machine } from "../../src/sim/Application.ts"
+import type { Operation, State } from "../../src/sim/oracles/LinearizabilitySearch.ts"
+import type { Report } from "../../src/sim/report/Report.ts"
+import type { Answer, Words } from "../chaos/RedisKey.ts"
+import { evaluate } from "../chaos/RedisKey.ts"
 
 const KEYS = 3
 

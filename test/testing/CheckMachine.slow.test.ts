@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { HashMap, Option, Schema } from "effect"
-import * as StateMachine from "../../src/effect/StateMachine.js"
-import { CheckFailure } from "../../src/sim/Check.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import * as StateMachine from "../../src/effect/StateMachine.ts"
+import { CheckFailure } from "../../src/sim/Check.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 const Owner = Schema.Literals(["ann", "bob"])
 const Transfer = Schema.Struct({

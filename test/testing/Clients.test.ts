@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer } from "effect"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 const increment = Effect.flatMap(RaftCache.RaftCache, (cache) => cache.increment("n"))
 

@@ -3,10 +3,10 @@ import { Clock, Effect, Fiber, Layer, Option, Ref, Schedule, Stream } from "effe
 import { randomFillSync } from "node:crypto"
 
 import { vi } from "vitest"
-import * as Lease from "../../src/cache/Lease.js"
-import * as Messages from "../../src/cache/Messages.js"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import * as Lease from "../../src/cache/Lease.ts"
+import * as Messages from "../../src/cache/Messages.ts"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 /** Programs of an application, which know nothing of simulations. */
 const count = Effect.gen(function*() {

@@ -1,8 +1,8 @@
 import { assert, describe, expect, it } from "@effect/vitest"
 import { Effect, Layer, Schedule, Schema } from "effect"
-import * as RaftCache from "../../src/cache/RaftCache.js"
-import * as StateMachine from "../../src/effect/StateMachine.js"
-import * as ClusterTest from "../../src/testing/effect/ClusterTest.js"
+import * as RaftCache from "../../src/cache/RaftCache.ts"
+import * as StateMachine from "../../src/effect/StateMachine.ts"
+import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 
 /** Tickets: who asks with the same id again gets the same number. */
 const definition: StateMachine.Definition<

@@ -3,8 +3,8 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { ClusterTest } from "../../src/testing/effect/index.js"
-import { allOrders, placeOrder } from "./Orders.js"
+import { ClusterTest } from "../../src/testing/effect/index.ts"
+import { allOrders, placeOrder } from "./Orders.ts"
 
 const page = readFileSync(join(import.meta.dirname, "../../docs/testing.md"), "utf8")
 

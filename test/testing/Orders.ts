@@ -1,5 +1,5 @@
 import { Effect, Option } from "effect"
-import { RaftCache } from "../../src/index.js"
+import { RaftCache } from "../../src/index.ts"
 
 export const allOrders = Effect.gen(function*() {
   const cache = yield* RaftCache.RaftCache

@@ -2,7 +2,7 @@
 import type { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import { expect, it } from "vitest"
-import { ClusterTest } from "../../src/testing/effect/index.js"
+import { ClusterTest } from "../../src/testing/effect/index.ts"
 
 it.each<[string, Effect.Effect<unknown>]>([
   ["adjust", TestClock.adjust("6 seconds")],

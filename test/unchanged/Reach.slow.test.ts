@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { describe, expect, it } from "vitest"
-import { useRepository } from "./Repository.js"
+import { useRepository } from "./Repository.ts"
 
 const TABLE = "src/kv/types/hash/FieldTable.ts"
 const MATCHER = "src/kv/lua/library/Matcher.ts"

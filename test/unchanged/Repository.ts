@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { afterAll, afterEach, beforeAll, expect } from "vitest"
-import { runScript } from "../Script.js"
+import { runScript } from "../Script.ts"
 
 const PROJECT = ["src", "package.json", "package-lock.json"]
 

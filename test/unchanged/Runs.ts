@@ -4,11 +4,11 @@
  * name that it gets.
  */
 import { parentPort, workerData } from "node:worker_threads"
-import * as Applications from "../../src/sim/Applications.js"
-import * as Swarm from "../../src/sim/faults/Swarm.js"
-import * as Simulation from "../../src/sim/Simulation.js"
-import * as Loads from "../loads/Loads.js"
-import * as GeneratedRuns from "./GeneratedRuns.js"
+import * as Applications from "../../src/sim/Applications.ts"
+import * as Swarm from "../../src/sim/faults/Swarm.ts"
+import * as Simulation from "../../src/sim/Simulation.ts"
+import * as Loads from "../loads/Loads.ts"
+import * as GeneratedRuns from "./GeneratedRuns.ts"
 
 const runs = new Map<string, () => string | Promise<string>>(GeneratedRuns.all(workerData.seeds))
 for (let seed = 1; seed <= workerData.seeds; seed++) {

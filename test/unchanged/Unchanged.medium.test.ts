@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import { useRepository } from "./Repository.js"
+import { useRepository } from "./Repository.ts"
 
 const LOAD = "load reconnect in overload"
 

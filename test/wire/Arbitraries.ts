@@ -2,9 +2,9 @@
  * Random values of the core's types that messages and records contain.
  */
 import * as fc from "fast-check"
-import type { Configuration } from "../../src/raft/Configuration.js"
-import * as Entry from "../../src/raft/Entry.js"
-import type { Index } from "../../src/raft/EntryId.js"
+import type { Configuration } from "../../src/raft/Configuration.ts"
+import * as Entry from "../../src/raft/Entry.ts"
+import type { Index } from "../../src/raft/EntryId.ts"
 
 const ids = fc.array(fc.string(), { maxLength: 3 })
 

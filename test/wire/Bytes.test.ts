@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Bytes from "../../src/wire/Bytes.js"
-import { itHolds } from "../Properties.js"
+import * as Bytes from "../../src/wire/Bytes.ts"
+import { itHolds } from "../Properties.ts"
 
 const part = fc.oneof(
   fc.record({ kind: fc.constant("u8" as const), value: fc.integer({ min: 0, max: 0xff }) }),

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 import { crc32 } from "node:zlib"
-import * as Checksum from "../../src/wire/Checksum.js"
-import { itHolds } from "../Properties.js"
+import * as Checksum from "../../src/wire/Checksum.ts"
+import { itHolds } from "../Properties.ts"
 
 describe("the combined checksum of two byte sequences", () => {
   itHolds(

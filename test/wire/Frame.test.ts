@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 import { crc32 } from "node:zlib"
-import * as Frame from "../../src/wire/Frame.js"
-import { itHolds } from "../Properties.js"
+import * as Frame from "../../src/wire/Frame.ts"
+import { itHolds } from "../Properties.ts"
 
 const payloads = fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 6 })
 

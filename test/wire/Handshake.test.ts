@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Handshake from "../../src/wire/Handshake.js"
-import { itHolds } from "../Properties.js"
+import * as Handshake from "../../src/wire/Handshake.ts"
+import { itHolds } from "../Properties.ts"
 
 const n1: Handshake.Identity = { clusterId: "c1", nodeId: "n1", incarnation: "i1" }
 const n2: Handshake.Identity = { clusterId: "c1", nodeId: "n2", incarnation: "i2" }

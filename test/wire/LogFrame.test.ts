@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 import { crc32 } from "node:zlib"
-import * as Bytes from "../../src/wire/Bytes.js"
-import * as LogFrame from "../../src/wire/LogFrame.js"
-import { itHolds } from "../Properties.js"
+import * as Bytes from "../../src/wire/Bytes.ts"
+import * as LogFrame from "../../src/wire/LogFrame.ts"
+import { itHolds } from "../Properties.ts"
 
 const salt = LogFrame.salt("0123456789abcdef", 1)
 

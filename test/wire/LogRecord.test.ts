@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as EntryId from "../../src/raft/EntryId.js"
-import * as Bytes from "../../src/wire/Bytes.js"
-import * as LogRecord from "../../src/wire/LogRecord.js"
-import { itHolds } from "../Properties.js"
-import * as Arbitraries from "./Arbitraries.js"
+import * as EntryId from "../../src/raft/EntryId.ts"
+import * as Bytes from "../../src/wire/Bytes.ts"
+import * as LogRecord from "../../src/wire/LogRecord.ts"
+import { itHolds } from "../Properties.ts"
+import * as Arbitraries from "./Arbitraries.ts"
 
 const integer = fc.oneof(fc.nat(1000), fc.maxSafeNat())
 

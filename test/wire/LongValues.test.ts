@@ -1,16 +1,16 @@
 /** The way of a long value from a client to the stores of the nodes. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Pieces from "../../src/base/bytes/Pieces.js"
-import * as Command from "../../src/contract/Command.js"
-import type { Key } from "../../src/contract/Key.js"
-import * as Machine from "../../src/kv/Machine.js"
-import { Store } from "../../src/kv/store/Store.js"
-import * as Entry from "../../src/raft/Entry.js"
-import type { Append } from "../../src/raft/Message.js"
-import * as Frame from "../../src/wire/Frame.js"
-import * as PeerMessage from "../../src/wire/PeerMessage.js"
-import * as Proposal from "../../src/wire/Proposal.js"
-import * as Resp from "../../src/wire/Resp.js"
+import * as Pieces from "../../src/base/bytes/Pieces.ts"
+import * as Command from "../../src/contract/Command.ts"
+import type { Key } from "../../src/contract/Key.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import * as Entry from "../../src/raft/Entry.ts"
+import type { Append } from "../../src/raft/Message.ts"
+import * as Frame from "../../src/wire/Frame.ts"
+import * as PeerMessage from "../../src/wire/PeerMessage.ts"
+import * as Proposal from "../../src/wire/Proposal.ts"
+import * as Resp from "../../src/wire/Resp.ts"
 
 const VALUE = Array.from({ length: 20_000 }, (_, at) => 10_000 + at).join("")
 

@@ -3,11 +3,11 @@
  * writes the same random replies with both. Their lengths end just before, at and just after the
  * end of the buffer.
  */
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import * as RespReply from "../../src/wire/RespReply.js"
-import { Dice } from "../raft/Dice.js"
-import { textOf } from "./ReplyText.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import * as RespReply from "../../src/wire/RespReply.ts"
+import { Dice } from "../raft/Dice.ts"
+import { textOf } from "./ReplyText.ts"
 
 type Protocol = RespReply.Protocol
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Note from "../../src/wire/Note.js"
-import { itHolds } from "../Properties.js"
+import * as Note from "../../src/wire/Note.ts"
+import { itHolds } from "../Properties.ts"
 
 describe("a note", () => {
   it("contains the client address of a node", () => {

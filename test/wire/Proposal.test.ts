@@ -1,7 +1,7 @@
 import { assert, describe } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Proposal from "../../src/wire/Proposal.js"
-import { itHolds } from "../Properties.js"
+import * as Proposal from "../../src/wire/Proposal.ts"
+import { itHolds } from "../Properties.ts"
 
 const proposal = fc.record({
   client: fc.stringMatching(/^[0-9a-f]{16}$/),

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as Command from "../../src/contract/Command.js"
-import { ARGUMENT_OVERHEAD_BYTES } from "../../src/contract/Command.js"
-import * as Resp from "../../src/wire/Resp.js"
-import { itHolds } from "../Properties.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import * as Command from "../../src/contract/Command.ts"
+import { ARGUMENT_OVERHEAD_BYTES } from "../../src/contract/Command.ts"
+import * as Resp from "../../src/wire/Resp.ts"
+import { itHolds } from "../Properties.ts"
 
 const bytes = Latin1.encode
 

@@ -5,13 +5,13 @@
  */
 import { describe, it } from "@effect/vitest"
 import { setImmediate } from "node:timers/promises"
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as Ddmin from "../../src/sim/report/Ddmin.js"
-import * as Resp from "../../src/wire/Resp.js"
-import { runs } from "../Long.js"
-import { Dice } from "../raft/Dice.js"
-import { insist } from "../raft/Insist.js"
-import * as RespStreams from "./RespStreams.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import * as Ddmin from "../../src/sim/report/Ddmin.ts"
+import * as Resp from "../../src/wire/Resp.ts"
+import { runs } from "../Long.ts"
+import { Dice } from "../raft/Dice.ts"
+import { insist } from "../raft/Insist.ts"
+import * as RespStreams from "./RespStreams.ts"
 
 const STREAMS = Number(process.env["RAFTCACHE_FUZZ_STREAMS"] ?? runs(30_000))
 const FIRST_SEED = Number(process.env["RAFTCACHE_FUZZ_SEED"] ?? 1)

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as EncodedReply from "../../src/contract/replies/EncodedReply.js"
-import * as RespReply from "../../src/wire/RespReply.js"
-import { itHolds } from "../Properties.js"
-import * as NaiveReply from "./NaiveReply.js"
-import { textOf } from "./ReplyText.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import * as RespReply from "../../src/wire/RespReply.ts"
+import { itHolds } from "../Properties.ts"
+import * as NaiveReply from "./NaiveReply.ts"
+import { textOf } from "./ReplyText.ts"
 
 const written = (
   protocol: RespReply.Protocol,

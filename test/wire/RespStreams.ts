@@ -2,8 +2,8 @@
  * Random input for a Redis port: requests of normal clients, some of them changed as a broken
  * client, a bad connection or an attacker might do. It depends only on the dice.
  */
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import type { Dice } from "../raft/Dice.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import type { Dice } from "../raft/Dice.ts"
 
 const REQUESTS_LIMIT = 4
 const ARGUMENTS_LIMIT = 5

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Latin1 from "../../src/base/bytes/Latin1.js"
-import * as RespValue from "../../src/wire/RespValue.js"
+import * as Latin1 from "../../src/base/bytes/Latin1.ts"
+import * as RespValue from "../../src/wire/RespValue.ts"
 
 /** The replies in `chunks`, and then "Broken" if they are not valid. */
 const read = (chunks: Iterable<string>, stringLimitBytes?: number) => {

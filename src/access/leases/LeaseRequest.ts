@@ -1,8 +1,8 @@
 /** A request for a lease, as its caller sees it. LeaseKeeper.ts carries it out. */
 import type { Deferred } from "effect"
-import type { Mode, TakeLease } from "../../contract/LeaseCommand.js"
-import type { UnknownOutcome } from "../../node/Node.js"
-import type { Failure, WriteOutcome } from "../Access.js"
+import type { Mode, TakeLease } from "../../contract/LeaseCommand.ts"
+import type { UnknownOutcome } from "../../node/Node.ts"
+import type { Failure, WriteOutcome } from "../Access.ts"
 
 /**
  * The lease that a caller asks for. `name` is its name in the log, as `nameOf` or `claimOf` returns

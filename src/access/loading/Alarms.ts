@@ -1,5 +1,5 @@
 /** Many timeouts on one timer. Most are cancelled, and a timer of Effect's clock costs a fiber. */
-import type { Cancel } from "../Access.js"
+import type { Cancel } from "../Access.ts"
 
 interface Alarm {
   readonly atMillis: number

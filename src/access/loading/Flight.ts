@@ -22,8 +22,8 @@
  * cluster fails it at any step, it loads without a claim, and stores nothing. A refresh that stores
  * nothing removes the older value.
  */
-import type { Mishap } from "./Mishap.js"
-import type { Trouble } from "./Ports.js"
+import type { Mishap } from "./Mishap.ts"
+import type { Trouble } from "./Ports.ts"
 
 /**
  * A `Miss` has no value. A `Revalidation` replaces a stale one in the background. A `Refresh`

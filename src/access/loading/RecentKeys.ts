@@ -1,5 +1,5 @@
 /** A set that forgets each key after a time, and its oldest keys when it is full. */
-import type { Key } from "../../contract/Key.js"
+import type { Key } from "../../contract/Key.ts"
 
 export class RecentKeys {
   readonly #nowMillis: () => number

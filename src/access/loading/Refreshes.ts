@@ -2,7 +2,7 @@
  * The refreshes of stale values in one process, of `cached` and `getOrSet`. No caller waits for
  * them, so a process that closes its client or is frozen could lose each of them unnoticed.
  */
-import type { Key } from "../../contract/Key.js"
+import type { Key } from "../../contract/Key.ts"
 
 /** Number of times that the claim of a refresh must expire before the refresh is reported. */
 const EXPIRIES = 3

@@ -3,9 +3,9 @@
  * count by their loads: with `loadMany`, those that one caller begins are one. The others wait for
  * a place, or the first keys of a long list would take all places each time that it is read.
  */
-import type { Key } from "../../contract/Key.js"
-import type { Caller, Flight } from "./Lines.js"
-import type { Definition } from "./Ports.js"
+import type { Key } from "../../contract/Key.ts"
+import type { Caller, Flight } from "./Lines.ts"
+import type { Definition } from "./Ports.ts"
 
 export const REVALIDATION_LOADS = 100
 export const REVALIDATION_KEYS = 10_000

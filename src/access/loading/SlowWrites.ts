@@ -2,8 +2,8 @@
  * Notices that the cluster answers the claims and fills of this process, but slowly. Writes count
  * from when they are sent, so a burst that queues in this process is not held against the cluster.
  */
-import { Chain } from "../../base/Chain.js"
-import type { Cancel } from "../Access.js"
+import { Chain } from "../../base/Chain.ts"
+import type { Cancel } from "../Access.ts"
 
 export class SlowWrites {
   readonly #limitTicks: number

@@ -3,8 +3,8 @@
  * a turn collects leaves as one request. A burst is spread over turns of the event loop: done at
  * once, it would block the process for seconds, which would lose its claims and its node.
  */
-import { Queue } from "../../base/Queue.js"
-import type { AfterIo } from "../../base/ReadSlices.js"
+import { Queue } from "../../base/Queue.ts"
+import type { AfterIo } from "../../base/ReadSlices.ts"
 
 /** Time that each of the two queues gets in one turn. */
 const TURN_MILLIS = 3

@@ -3,8 +3,8 @@
  * meanwhile takes no hit that they concern.
  */
 import { Cause, Effect, Result } from "effect"
-import type { Key } from "../../contract/Key.js"
-import type { Report } from "./Mishap.js"
+import type { Key } from "../../contract/Key.ts"
+import type { Report } from "./Mishap.ts"
 
 /** What the unsent invalidations may take in memory. Each counts as its name and `ENTRY_BYTES`. */
 export const UNSENT_BYTES = 32 * 1024 * 1024

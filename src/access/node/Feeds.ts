@@ -2,15 +2,15 @@
  * The feeds of changes of a node. A feed keeps only its place in the node's history of changes
  * (kv/store/ChangeReader.ts), so that no changes pile up in memory if it is read slowly.
  */
-import * as Command from "../../contract/Command.js"
-import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
-import { LOST } from "../../kv/store/ChangeHistory.js"
-import * as ChangeReader from "../../kv/store/ChangeReader.js"
-import type { Store } from "../../kv/store/Store.js"
-import type { Node } from "../../node/Node.js"
-import * as Log from "../../raft/Log.js"
-import type { Access, Answer, Cancel, Feed, Start } from "../Access.js"
-import * as StoreReads from "./StoreReads.js"
+import * as Command from "../../contract/Command.ts"
+import * as OverdueKeys from "../../kv/commands/OverdueKeys.ts"
+import { LOST } from "../../kv/store/ChangeHistory.ts"
+import * as ChangeReader from "../../kv/store/ChangeReader.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import type { Node } from "../../node/Node.ts"
+import * as Log from "../../raft/Log.ts"
+import type { Access, Answer, Cancel, Feed, Start } from "../Access.ts"
+import * as StoreReads from "./StoreReads.ts"
 
 export type Source = Pick<Node["Service"], "historyId" | "read" | "state" | "status" | "write">
 

@@ -3,14 +3,14 @@
  * and those that its peers have reported. It stands between the Redis server and the peers, so that
  * both also count the subscribers of the typed API.
  */
-import * as Pattern from "../../base/bytes/Pattern.js"
-import type { Words } from "../../contract/Command.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { keyAt } from "../../contract/Words.js"
-import * as CommandTable from "../../kv/CommandTable.js"
-import type { Reach } from "../../kv/store/Events.js"
-import type { PeerSubscriptions } from "../../service/Endpoints.js"
-import type { Kind } from "../../wire/SubscriptionCounts.js"
+import * as Pattern from "../../base/bytes/Pattern.ts"
+import type { Words } from "../../contract/Command.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import { keyAt } from "../../contract/Words.ts"
+import * as CommandTable from "../../kv/CommandTable.ts"
+import type { Reach } from "../../kv/store/Events.ts"
+import type { PeerSubscriptions } from "../../service/Endpoints.ts"
+import type { Kind } from "../../wire/SubscriptionCounts.ts"
 
 const REACHES: Readonly<Record<string, Reach>> = { publish: "channel", spublish: "shard" }
 

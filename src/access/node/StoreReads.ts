@@ -3,14 +3,14 @@
  * place for the rule of kv/store/Overdue.ts: a stale read hides what is overdue, and any other read
  * that meets it is repeated when the log has the current time.
  */
-import type { Words } from "../../contract/Command.js"
-import type { Key } from "../../contract/Key.js"
-import type { KeyPositions } from "../../contract/KeyPositions.js"
-import * as OverdueKeys from "../../kv/commands/OverdueKeys.js"
-import type { Database } from "../../kv/store/Database.js"
-import type { Overdue } from "../../kv/store/Overdue.js"
-import type { Node, ReadMode, ReadOutcome } from "../../node/Node.js"
-import type { Answer, Freshness } from "../Access.js"
+import type { Words } from "../../contract/Command.ts"
+import type { Key } from "../../contract/Key.ts"
+import type { KeyPositions } from "../../contract/KeyPositions.ts"
+import * as OverdueKeys from "../../kv/commands/OverdueKeys.ts"
+import type { Database } from "../../kv/store/Database.ts"
+import type { Overdue } from "../../kv/store/Overdue.ts"
+import type { Node, ReadMode, ReadOutcome } from "../../node/Node.ts"
+import type { Answer, Freshness } from "../Access.ts"
 
 /** The result of a read that must be repeated as a timed read. */
 export const NEEDS_TIME = Symbol("the read has met an overdue key")

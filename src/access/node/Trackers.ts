@@ -1,8 +1,8 @@
 /** The clients of a node whose near caches hold keys. It observes the store while there are any. */
-import type { Shares } from "../../base/MemoryShares.js"
-import type { Key } from "../../contract/Key.js"
-import type { Observer } from "../../kv/store/Events.js"
-import { limitsOf, TrackingTable } from "./TrackingTable.js"
+import type { Shares } from "../../base/MemoryShares.ts"
+import type { Key } from "../../contract/Key.ts"
+import type { Observer } from "../../kv/store/Events.ts"
+import { limitsOf, TrackingTable } from "./TrackingTable.ts"
 
 /** connect/server/Invalidations.ts implements it. */
 interface Client {

@@ -9,9 +9,9 @@
  * Whenever the number of a key's readers doubles, empty slots are removed, so that they do not
  * accumulate.
  */
-import type { Shares } from "../../base/MemoryShares.js"
-import type { Key } from "../../contract/Key.js"
-import { HashOrderedMap } from "../../kv/values/HashOrderedMap.js"
+import type { Shares } from "../../base/MemoryShares.ts"
+import type { Key } from "../../contract/Key.ts"
+import { HashOrderedMap } from "../../kv/values/HashOrderedMap.ts"
 
 export interface Limits {
   readonly keys: number

@@ -2,8 +2,8 @@
  * The queues in which waiters stand, by key, and the keys that have changed since their queues were
  * examined. Noting a change takes constant time, however many waiters it concerns.
  */
-import type { Key } from "../../contract/Key.js"
-import type { Wait } from "../../kv/commands/Wait.js"
+import type { Key } from "../../contract/Key.ts"
+import type { Wait } from "../../kv/commands/Wait.ts"
 
 export type Place = Pick<Wait, "keys" | "line">
 

@@ -1,7 +1,7 @@
 /**
  * `raftcache/cluster`: the cache as the storage of `effect/cluster`, which then needs no database.
  */
-export { layerMessageStorage } from "./MessageStore.js"
-export type { MessageStoreOptions } from "./MessageStore.js"
-export { layerRunnerStorage } from "./RunnerStore.js"
-export type { RunnerStoreOptions } from "./RunnerStore.js"
+export { layerMessageStorage } from "./MessageStore.ts"
+export type { MessageStoreOptions } from "./MessageStore.ts"
+export { layerRunnerStorage } from "./RunnerStore.ts"
+export type { RunnerStoreOptions } from "./RunnerStore.ts"

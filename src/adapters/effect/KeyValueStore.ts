@@ -1,14 +1,14 @@
 /** The cache as the `KeyValueStore` of Effect. */
 import { Effect, Layer, Option, Result, Stream } from "effect"
 import type * as Upstream from "effect/persistence/KeyValueStore"
-import * as OptionNames from "../../api/OptionNames.js"
-import * as AdapterService from "../../cache/AdapterService.js"
-import { Invalid } from "../../cache/CacheError.js"
-import type { RaftCache, Service, Value, WriteError } from "../../cache/CacheService.js"
-import * as Keys from "../../cache/Keys.js"
-import type { Transaction } from "../../cache/Transaction.js"
-import { transaction } from "../../cache/Transaction.js"
-import { loadKeyValueStore } from "./Persistence.js"
+import * as OptionNames from "../../api/OptionNames.ts"
+import * as AdapterService from "../../cache/AdapterService.ts"
+import { Invalid } from "../../cache/CacheError.ts"
+import type { RaftCache, Service, Value, WriteError } from "../../cache/CacheService.ts"
+import * as Keys from "../../cache/Keys.ts"
+import type { Transaction } from "../../cache/Transaction.ts"
+import { transaction } from "../../cache/Transaction.ts"
+import { loadKeyValueStore } from "./Persistence.ts"
 
 /** Options of a store that keeps its entries in the cache. */
 export interface StoreOptions {

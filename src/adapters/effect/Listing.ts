@@ -3,9 +3,9 @@
  * not scan all keys of the cache. To update the copy, it reads only the new changes.
  */
 import { Effect, Semaphore, Stream } from "effect"
-import type * as RaftCache from "../../cache/Api.js"
-import * as CacheError from "../../cache/CacheError.js"
-import type { Change } from "../../cache/Keys.js"
+import type * as RaftCache from "../../cache/Api.ts"
+import * as CacheError from "../../cache/CacheError.ts"
+import type { Change } from "../../cache/Keys.ts"
 
 export type Request<A> = Effect.Effect<
   A,

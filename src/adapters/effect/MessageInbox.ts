@@ -4,11 +4,11 @@
  * are due next week.
  */
 import { Effect } from "effect"
-import type * as RaftCache from "../../cache/Api.js"
-import * as Listing from "./Listing.js"
-import type { Request, Unprocessed } from "./StoredRequest.js"
-import * as StoredRequest from "./StoredRequest.js"
-import { CLOCK } from "./WorkflowRetention.js"
+import type * as RaftCache from "../../cache/Api.ts"
+import * as Listing from "./Listing.ts"
+import type { Request, Unprocessed } from "./StoredRequest.ts"
+import * as StoredRequest from "./StoredRequest.ts"
+import { CLOCK } from "./WorkflowRetention.ts"
 
 /** How long a message that was read is not returned again. Effect's storages use the same time. */
 const CLAIM_MILLIS = 600_000

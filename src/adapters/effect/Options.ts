@@ -2,9 +2,9 @@
  * Checks the options of an adapter, for callers without types. A mistake is a defect.
  */
 import { Effect, Result } from "effect"
-import * as OptionNames from "../../api/OptionNames.js"
-import * as Arguments from "../../cache/Arguments.js"
-import type { DurationInput } from "../../cache/CacheService.js"
+import * as OptionNames from "../../api/OptionNames.ts"
+import * as Arguments from "../../cache/Arguments.ts"
+import type { DurationInput } from "../../cache/CacheService.ts"
 
 type Options<Name extends string> =
   & { readonly prefix: string }

@@ -3,10 +3,10 @@
  * id is a hash, so a stored workflow does not show which version has named it.
  */
 import { Effect, Option, Stream } from "effect"
-import * as RaftCache from "../../cache/Api.js"
-import * as Keys from "../../cache/Keys.js"
-import * as StoredRequest from "./StoredRequest.js"
-import { WORKFLOW } from "./WorkflowRetention.js"
+import * as RaftCache from "../../cache/Api.ts"
+import * as Keys from "../../cache/Keys.ts"
+import * as StoredRequest from "./StoredRequest.ts"
+import { WORKFLOW } from "./WorkflowRetention.ts"
 
 const VERSION = "4"
 

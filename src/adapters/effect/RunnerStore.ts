@@ -4,12 +4,12 @@
 import { Effect, Exit, Layer, Option, Result, Schema, Scope } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
 import * as RunnerStorage from "effect/cluster/RunnerStorage"
-import * as AdapterService from "../../cache/AdapterService.js"
-import * as RaftCache from "../../cache/Api.js"
-import type { DurationInput } from "../../cache/CacheService.js"
-import * as Lease from "../../cache/Lease.js"
-import * as Listing from "./Listing.js"
-import * as Options from "./Options.js"
+import * as AdapterService from "../../cache/AdapterService.ts"
+import * as RaftCache from "../../cache/Api.ts"
+import type { DurationInput } from "../../cache/CacheService.ts"
+import * as Lease from "../../cache/Lease.ts"
+import * as Listing from "./Listing.ts"
+import * as Options from "./Options.ts"
 
 /** Options of the store for runners. */
 export interface RunnerStoreOptions {

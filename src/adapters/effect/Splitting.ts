@@ -4,11 +4,11 @@
  * was refused for its size is split, so all others stay atomic.
  */
 import { Effect } from "effect"
-import type { Reply } from "../../api/Data.js"
-import { UnknownOutcome } from "../../cache/CacheError.js"
-import type { RaftCache, WriteError } from "../../cache/CacheService.js"
-import * as Commands from "../../cache/commands/Commands.js"
-import * as Key from "../../contract/Key.js"
+import type { Reply } from "../../api/Data.ts"
+import { UnknownOutcome } from "../../cache/CacheError.ts"
+import type { RaftCache, WriteError } from "../../cache/CacheService.ts"
+import * as Commands from "../../cache/commands/Commands.ts"
+import * as Key from "../../contract/Key.ts"
 
 /** Number of keys in a page of `SCAN`. A page fits into one reply even with the longest keys. */
 const PAGE_KEYS = 250

@@ -5,9 +5,9 @@
 import { Option, Result } from "effect"
 import type * as Envelope from "effect/cluster/Envelope"
 import type * as MessageStorage from "effect/cluster/MessageStorage"
-import * as RaftCache from "../../cache/Api.js"
-import * as CollectionCalls from "../../cache/CollectionCalls.js"
-import * as Names from "./Names.js"
+import * as RaftCache from "../../cache/Api.ts"
+import * as CollectionCalls from "../../cache/CollectionCalls.ts"
+import * as Names from "./Names.ts"
 
 export type Message = Envelope.Encoded
 export type Reply = Parameters<MessageStorage.Encoded["saveReply"]>[0]

@@ -11,10 +11,10 @@
  * The names and payloads are those of `ClusterWorkflowEngine`.
  */
 import { Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
-import * as RaftCache from "../../cache/Api.js"
-import * as Keys from "../../cache/Keys.js"
-import type { Request, Table } from "./StoredRequest.js"
-import * as StoredRequest from "./StoredRequest.js"
+import * as RaftCache from "../../cache/Api.ts"
+import * as Keys from "../../cache/Keys.ts"
+import type { Request, Table } from "./StoredRequest.ts"
+import * as StoredRequest from "./StoredRequest.ts"
 
 /** The beginning of the entity types of workflows, and so of the primary keys of their requests. */
 export const WORKFLOW = "Workflow/"

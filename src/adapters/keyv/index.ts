@@ -3,11 +3,11 @@
  * (docs/frameworks.md).
  */
 import { EventEmitter } from "node:events"
-import * as Durations from "../../api/Durations.js"
-import type { Given } from "../Opening.js"
-import { cacheOf, checkOptions } from "../Opening.js"
-import type { Entry } from "./OrderedKeys.js"
-import { OrderedKeys } from "./OrderedKeys.js"
+import * as Durations from "../../api/Durations.ts"
+import type { Given } from "../Opening.ts"
+import { cacheOf, checkOptions } from "../Opening.ts"
+import type { Entry } from "./OrderedKeys.ts"
+import { OrderedKeys } from "./OrderedKeys.ts"
 
 export interface KeyvStoreOptions {
   /** The prefix of all keys. Default `keyv:`. */

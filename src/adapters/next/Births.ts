@@ -2,7 +2,7 @@
  * Tells from which reading of the cluster's clock (Marks.ts) a computation of this process counts.
  * Any reading from before its start is safe, and the latest one is best.
  */
-import type { Moment } from "./Marks.js"
+import type { Moment } from "./Marks.ts"
 
 /**
  * Maximum number of remembered readings, and of remembered shared results. A computation that is

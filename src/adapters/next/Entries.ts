@@ -2,7 +2,7 @@
  * The stored form of what Next.js caches: a line of JSON, and then the bytes of the fields that are
  * long or binary. Other versions of Node.js and of this package must be able to read it.
  */
-import type { Moment } from "./Marks.js"
+import type { Moment } from "./Marks.ts"
 
 /** A field may be bytes, a `Map` of bytes by name, or anything that JSON can store. */
 export type Fields = Readonly<Record<string, unknown>>

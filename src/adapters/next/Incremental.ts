@@ -1,9 +1,9 @@
 /** The option `cacheHandler` of Next.js: pages, `fetch`, `unstable_cache` and images. */
-import type { Ticket } from "../../api/Shelf.js"
-import { wallMillis } from "./Births.js"
-import * as Builds from "./Build.js"
-import type { Connection } from "./Connection.js"
-import type { Fields } from "./Entries.js"
+import type { Ticket } from "../../api/Shelf.ts"
+import { wallMillis } from "./Births.ts"
+import * as Builds from "./Build.ts"
+import type { Connection } from "./Connection.ts"
+import type { Fields } from "./Entries.ts"
 import type {
   CacheControl,
   Cached,
@@ -14,11 +14,11 @@ import type {
   IncrementalHandler,
   Internals,
   SetContext
-} from "./Internals.js"
-import type { Prerender } from "./Prerenders.js"
-import { millisOf, Prerenders, tagsOf } from "./Prerenders.js"
-import { afterData, afterPage, onResponse } from "./Responses.js"
-import type { Found, Store, Wanted } from "./Store.js"
+} from "./Internals.ts"
+import type { Prerender } from "./Prerenders.ts"
+import { millisOf, Prerenders, tagsOf } from "./Prerenders.ts"
+import { afterData, afterPage, onResponse } from "./Responses.ts"
+import type { Found, Store, Wanted } from "./Store.ts"
 
 /** Pages differ between builds. Data and images do not. */
 const SHARED: Readonly<Record<string, string>> = { FETCH: "data", IMAGE: "image" }

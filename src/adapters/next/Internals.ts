@@ -1,6 +1,6 @@
 /** What this adapter takes from within Next.js, and the shapes of what Next.js passes to it. */
 import { resolve } from "node:path"
-import type { Fields } from "./Entries.js"
+import type { Fields } from "./Entries.ts"
 
 /** The versions with which test/libraries has run. */
 const TESTED = "16.5"

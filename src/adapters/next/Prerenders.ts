@@ -2,13 +2,13 @@
  * Decides when a page of the build counts (docs/adr/0047-next.md). Its file is always there, so it
  * must not come back when a newer page is evicted or cannot be stored.
  */
-import { wallMillis } from "./Births.js"
-import type { Build } from "./Build.js"
-import type { Connection } from "./Connection.js"
-import type { Fields } from "./Entries.js"
-import type { GetContext, IncrementalHandler } from "./Internals.js"
-import { PATH_TAG } from "./Paths.js"
-import type { Found, Seed } from "./Store.js"
+import { wallMillis } from "./Births.ts"
+import type { Build } from "./Build.ts"
+import type { Connection } from "./Connection.ts"
+import type { Fields } from "./Entries.ts"
+import type { GetContext, IncrementalHandler } from "./Internals.ts"
+import { PATH_TAG } from "./Paths.ts"
+import type { Found, Seed } from "./Store.ts"
 
 /** A page whose render has failed is tried again after this time, in the background. */
 const RETRY_MILLIS = 60_000

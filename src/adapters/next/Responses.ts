@@ -4,7 +4,7 @@
  */
 import { subscribe } from "node:diagnostics_channel"
 import type { IncomingMessage, ServerResponse } from "node:http"
-import type { Internals } from "./Internals.js"
+import type { Internals } from "./Internals.ts"
 
 /** Next.js may store a value a moment after the response. */
 const GRACE_MILLIS = 100

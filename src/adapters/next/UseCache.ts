@@ -1,9 +1,9 @@
 /** The option `cacheHandlers` of Next.js, for `"use cache"`. */
-import type { Ticket } from "../../api/Shelf.js"
-import type { Connection } from "./Connection.js"
-import { graceOf } from "./Incremental.js"
-import type { UseCacheEntry, UseCacheHandler } from "./Internals.js"
-import type { Store } from "./Store.js"
+import type { Ticket } from "../../api/Shelf.ts"
+import type { Connection } from "./Connection.ts"
+import { graceOf } from "./Incremental.ts"
+import type { UseCacheEntry, UseCacheHandler } from "./Internals.ts"
+import type { Store } from "./Store.ts"
 
 /** For how long a ticket waits for its `set`. Next.js gives a computation 50 s. */
 const TICKET_MILLIS = 60_000

@@ -1,15 +1,15 @@
 /** `raftcache/next`: the shared cache of self-hosted instances of Next.js (docs/frameworks.md). */
-import * as Durations from "../../api/Durations.js"
-import type { Duration } from "../../promise/Requests.js"
-import type { Given } from "../Opening.js"
-import { checkOptions } from "../Opening.js"
-import * as Builds from "./Build.js"
-import { Connection } from "./Connection.js"
-import * as Incremental from "./Incremental.js"
-import type { IncrementalClass, UseCacheHandler } from "./Internals.js"
-import * as Internals from "./Internals.js"
-import * as Tags from "./Tags.js"
-import * as UseCache from "./UseCache.js"
+import * as Durations from "../../api/Durations.ts"
+import type { Duration } from "../../promise/Requests.ts"
+import type { Given } from "../Opening.ts"
+import { checkOptions } from "../Opening.ts"
+import * as Builds from "./Build.ts"
+import { Connection } from "./Connection.ts"
+import * as Incremental from "./Incremental.ts"
+import type { IncrementalClass, UseCacheHandler } from "./Internals.ts"
+import * as Internals from "./Internals.ts"
+import * as Tags from "./Tags.ts"
+import * as UseCache from "./UseCache.ts"
 
 export interface NextCacheOptions {
   /** The prefix of all keys. Each application needs its own prefix. Default `next:`. */

@@ -2,7 +2,7 @@
  * Remembers the baseline of each session object. It is a private field of the object, because
  * short-lived entries of a `WeakMap` slow each garbage collection.
  */
-import type { Baseline } from "./Changes.js"
+import type { Baseline } from "./Changes.ts"
 
 export interface Baselines {
   readonly get: (session: object) => Baseline | undefined

@@ -3,7 +3,7 @@
  * saves without a pause, would win every conflict. So a store that keeps losing takes a lease, and
  * one that keeps winning looks for that. No promise depends on the lease.
  */
-import type { Held, Lease } from "../../promise/PromiseCache.js"
+import type { Held, Lease } from "../../promise/PromiseCache.ts"
 
 /** Number of conflicts after which a write takes the lease. */
 const LOSSES = 3

@@ -2,10 +2,10 @@
  * Collects bytes piece by piece and joins them once, at the end. Short pieces are copied into
  * chunks. Long pieces are not copied until the end, so they must not be modified before that.
  */
-import * as Latin1 from "./Latin1.js"
-import * as Pieces from "./Pieces.js"
-import type { Slab } from "./Slab.js"
-import * as VarInt from "./VarInt.js"
+import * as Latin1 from "./Latin1.ts"
+import * as Pieces from "./Pieces.ts"
+import type { Slab } from "./Slab.ts"
+import * as VarInt from "./VarInt.ts"
 
 const CHUNK_BYTES = 16 * 1024
 

@@ -4,7 +4,7 @@
  * of three times the precision, and then rounded. So a result is exact if a number can hold it. A
  * call takes some microseconds.
  */
-import * as Double from "./Double.js"
+import * as Double from "./Double.ts"
 
 /** A real number times 2^`PLACES`. */
 type Fixed = bigint

@@ -3,7 +3,7 @@
  * with spare room at the end. The next append writes into this room and returns a longer view. The
  * shorter string does not change, because its view ends before the room.
  */
-import { SPARE_FRACTION } from "./Slab.js"
+import { SPARE_FRACTION } from "./Slab.ts"
 
 /** A new buffer gets spare room in proportion to the old string, up to this limit. */
 const ROOM_LIMIT_BYTES = 1024 * 1024

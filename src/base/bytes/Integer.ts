@@ -3,7 +3,7 @@
  * Redis does. A safe integer is a JavaScript number, and any other integer is a bigint. So most
  * counters need no bigint arithmetic, and each integer has only one representation.
  */
-import * as Latin1 from "./Latin1.js"
+import * as Latin1 from "./Latin1.ts"
 
 export type Integer = number | bigint
 

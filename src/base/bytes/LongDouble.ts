@@ -4,8 +4,8 @@
  * JavaScript's numbers have 53 significant bits, so their sums would differ from Redis's in visible
  * digits. All arithmetic uses integers, so no other rounding occurs.
  */
-import { divide } from "./Double.js"
-import * as Latin1 from "./Latin1.js"
+import { divide } from "./Double.ts"
+import * as Latin1 from "./Latin1.ts"
 
 /**
  * `significand` × 2^`exponent`. Zero has exponent 0, and an infinite value has exponent `Infinity`.

@@ -2,7 +2,7 @@
  * Redis's glob patterns (`stringmatchlen`): * matches any bytes, ? one byte, and [...] one byte of
  * a set; \ escapes the next byte. Patterns and texts are Latin-1 strings: one character per byte.
  */
-import * as Latin1 from "./Latin1.js"
+import * as Latin1 from "./Latin1.ts"
 
 /**
  * Maximum number of comparisons before a text counts as not matched. Without this limit, a long

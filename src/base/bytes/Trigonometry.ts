@@ -3,7 +3,7 @@
  * Like those of Elementary.ts they are the same in every engine and rounded correctly, but they are
  * much faster: they compute with pairs of numbers whose sum has twice the precision (Dekker, 1971).
  */
-import * as Elementary from "./Elementary.js"
+import * as Elementary from "./Elementary.ts"
 
 /** Splits a number into two halves whose products are exact. */
 const SPLITTER = 0x800_0001

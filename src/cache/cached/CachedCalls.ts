@@ -1,9 +1,9 @@
 /** `cachedCalls` for Effect (docs/caching.md#cachedcalls). */
 import type { Effect, Scope } from "effect"
-import * as Shared from "../../api/CachedCalls.js"
-import type { DurationInput, RaftCache, ReadError } from "../CacheService.js"
-import type { LoadingCache } from "./Cached.js"
-import { cached } from "./Cached.js"
+import * as Shared from "../../api/CachedCalls.ts"
+import type { DurationInput, RaftCache, ReadError } from "../CacheService.ts"
+import type { LoadingCache } from "./Cached.ts"
+import { cached } from "./Cached.ts"
 
 /** Options of `cachedCalls`. */
 export interface CachedCallsOptions extends Shared.Options<DurationInput> {}

@@ -4,11 +4,11 @@
  */
 import { Cause, Context, Effect, Exit, Tracer } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
-import type { Cancel } from "../../access/Access.js"
-import type { Call, Values } from "../../access/loading/Ports.js"
-import * as Tracing from "../../api/Tracing.js"
-import { Invalid, Unavailable } from "../CacheError.js"
-import * as Traces from "../Traces.js"
+import type { Cancel } from "../../access/Access.ts"
+import type { Call, Values } from "../../access/loading/Ports.ts"
+import * as Tracing from "../../api/Tracing.ts"
+import { Invalid, Unavailable } from "../CacheError.ts"
+import * as Traces from "../Traces.ts"
 
 /** The one object that all events of a call get. */
 interface Published {

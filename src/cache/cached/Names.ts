@@ -1,9 +1,9 @@
 /** The keys of a loading cache's values and tags. Two ids never get one key by accident. */
 import { Result } from "effect"
-import type { Key } from "../../contract/Key.js"
-import * as TagKeys from "../../contract/TagKeys.js"
-import * as Arguments from "../Arguments.js"
-import type { Invalid } from "../CacheError.js"
+import type { Key } from "../../contract/Key.ts"
+import * as TagKeys from "../../contract/TagKeys.ts"
+import * as Arguments from "../Arguments.ts"
+import type { Invalid } from "../CacheError.ts"
 
 type Checked<A> = Result.Result<A, Invalid>
 

@@ -1,8 +1,8 @@
 /** Copies a value that cannot be stored, so that one caller's changes do not reach another. */
 import { types } from "node:util"
-import { typeOf } from "../CallOptions.js"
-import { isOpaque, isSubclass } from "./Flaws.js"
-import * as Views from "./Views.js"
+import { typeOf } from "../CallOptions.ts"
+import { isOpaque, isSubclass } from "./Flaws.ts"
+import * as Views from "./Views.ts"
 
 /**
  * A value of the same class without the objects in it. Undefined for other classes and for

@@ -2,7 +2,7 @@
  * Separates a typed array, a `Buffer` or a `DataView` from the memory around it. That memory may be
  * a large batch, or the pool of small Buffers, which holds the data of other requests.
  */
-import { typeOf } from "../CallOptions.js"
+import { typeOf } from "../CallOptions.ts"
 
 /** Unlike `Buffer.from`, this does not use the pool. */
 export const bufferOf = (bytes: Uint8Array): Buffer => Buffer.alloc(bytes.length, bytes)

@@ -1,6 +1,6 @@
 /** What the words of a blocking command say. The node checks them when it gets the command. */
-import type { Words } from "../../contract/Command.js"
-import { keyAt } from "../../contract/Words.js"
+import type { Words } from "../../contract/Command.ts"
+import { keyAt } from "../../contract/Words.ts"
 
 export interface Blocking {
   /** Zero means no limit. */

@@ -1,11 +1,11 @@
 /** Gives a layer that is built in a simulated process the node of its machine (Simulated.ts). */
 import type { Result } from "effect"
 import { Effect, Layer } from "effect"
-import type * as NodeOptions from "../../live/NodeOptions.js"
-import { VERSION } from "../../live/Version.js"
-import { Invalid } from "../CacheError.js"
-import type { Process } from "../Simulated.js"
-import { COPY, current, within } from "../Simulated.js"
+import type * as NodeOptions from "../../live/NodeOptions.ts"
+import { VERSION } from "../../live/Version.ts"
+import { Invalid } from "../CacheError.ts"
+import type { Process } from "../Simulated.ts"
+import { COPY, current, within } from "../Simulated.ts"
 
 const otherRelease = ({ version }: Process): Invalid =>
   new Invalid({

@@ -1,11 +1,11 @@
 /** Where the bytes of a backup come from: a file, or a stream that can be read only once. */
 import { Effect, Semaphore } from "effect"
 import * as Path from "node:path"
-import * as FolderReader from "../../live/FolderReader.js"
-import * as InputFile from "../../live/InputFile.js"
-import * as StorageFailure from "../../node/log/StorageFailure.js"
-import { Disk } from "../../service/Disk.js"
-import { CommandError } from "../CommandError.js"
+import * as FolderReader from "../../live/FolderReader.ts"
+import * as InputFile from "../../live/InputFile.ts"
+import * as StorageFailure from "../../node/log/StorageFailure.ts"
+import { Disk } from "../../service/Disk.ts"
+import { CommandError } from "../CommandError.ts"
 
 export interface Source {
   /** For messages. */

@@ -4,10 +4,10 @@ import { randomUUID } from "node:crypto"
 import * as FileSystem from "node:fs/promises"
 import * as Path from "node:path"
 import { promisify } from "node:util"
-import * as BusyFile from "../../live/BusyFile.js"
-import * as StorageFailure from "../../node/log/StorageFailure.js"
-import { CommandError } from "../CommandError.js"
-import * as BackupSource from "./BackupSource.js"
+import * as BusyFile from "../../live/BusyFile.ts"
+import * as StorageFailure from "../../node/log/StorageFailure.ts"
+import { CommandError } from "../CommandError.ts"
+import * as BackupSource from "./BackupSource.ts"
 
 /** The file has all keys and values, so only its owner may read it. */
 const FILE_MODE = 0o600

@@ -1,10 +1,10 @@
 /** `raftcache doctor --compare`: begins a comparison of the replicas, and waits for its end. */
 import { Effect } from "effect"
-import * as RedisClient from "../../live/RedisClient.js"
-import * as ProgressBar from "../ProgressBar.js"
-import * as Target from "../Target.js"
-import { infoAt } from "./Examination.js"
-import { idsOf } from "./MetricChecks.js"
+import * as RedisClient from "../../live/RedisClient.ts"
+import * as ProgressBar from "../ProgressBar.ts"
+import * as Target from "../Target.ts"
+import { infoAt } from "./Examination.ts"
+import { idsOf } from "./MetricChecks.ts"
 
 const POLL_MILLIS = 200
 

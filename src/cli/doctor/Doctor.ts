@@ -1,14 +1,14 @@
 /** `raftcache doctor`: says in its first line why there is no leader, or that all is well. */
 import { Data, Effect, Logger, Result } from "effect"
-import type { RedisClientError } from "../../live/RedisClient.js"
-import { NOT_A_NODE } from "../../live/RedisClient.js"
-import { monotonicNow } from "../../service/MonotonicTime.js"
-import * as CommandFlags from "../CommandFlags.js"
-import * as Flags from "../Flags.js"
-import * as Target from "../Target.js"
-import * as Comparing from "./Comparing.js"
-import * as Diagnosis from "./Diagnosis.js"
-import * as Examination from "./Examination.js"
+import type { RedisClientError } from "../../live/RedisClient.ts"
+import { NOT_A_NODE } from "../../live/RedisClient.ts"
+import { monotonicNow } from "../../service/MonotonicTime.ts"
+import * as CommandFlags from "../CommandFlags.ts"
+import * as Flags from "../Flags.ts"
+import * as Target from "../Target.ts"
+import * as Comparing from "./Comparing.ts"
+import * as Diagnosis from "./Diagnosis.ts"
+import * as Examination from "./Examination.ts"
 
 export class Unhealthy extends Data.TaggedError("Unhealthy")<{ readonly message: string }> {}
 

@@ -2,8 +2,8 @@
  * The last minutes of a node's metrics, for the plots of the status page. The node keeps them, so
  * that a page that is opened after an incident shows it.
  */
-import { Histogram } from "../../base/Histogram.js"
-import type { Value } from "../../live/metrics/Metric.js"
+import { Histogram } from "../../base/Histogram.ts"
+import type { Value } from "../../live/metrics/Metric.ts"
 
 export const SAMPLE_MILLIS = 1_000
 export const SAMPLES_LIMIT = 180

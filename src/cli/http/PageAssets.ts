@@ -1,6 +1,6 @@
 /** The style sheet and the script of the status page, and the policy that allows nothing else. */
 import { createHash } from "node:crypto"
-import { Html } from "../../base/Html.js"
+import { Html } from "../../base/Html.ts"
 
 /** For light and for dark screens. No information is shown by colour alone. */
 export const style = new Html(`

@@ -1,8 +1,8 @@
 /** Draws one plot of the status page, as SVG. */
-import type { Html } from "../../base/Html.js"
-import { html } from "../../base/Html.js"
-import type { Sample } from "./History.js"
-import { SAMPLE_MILLIS, SAMPLES_LIMIT } from "./History.js"
+import type { Html } from "../../base/Html.ts"
+import { html } from "../../base/Html.ts"
+import type { Sample } from "./History.ts"
+import { SAMPLE_MILLIS, SAMPLES_LIMIT } from "./History.ts"
 
 /** The names of a unit, each `step` times as large as the previous one. */
 export interface Unit {

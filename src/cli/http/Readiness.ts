@@ -1,8 +1,8 @@
 /** Whether a load balancer should send clients to a node: the answer of `/readyz`. */
 import { Clock, Effect, Option } from "effect"
-import * as ComparisonRules from "../../node/checks/ComparisonRules.js"
-import type { Node, ReadOutcome, Refused } from "../../node/Node.js"
-import { monotonicMillis } from "../../service/MonotonicTime.js"
+import * as ComparisonRules from "../../node/checks/ComparisonRules.ts"
+import type { Node, ReadOutcome, Refused } from "../../node/Node.ts"
+import { monotonicMillis } from "../../service/MonotonicTime.ts"
 
 /** In this time, a ready node serves a linearizable read, and writes what that read has seen. */
 export const READ_MILLIS = 1_000

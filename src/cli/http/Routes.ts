@@ -5,12 +5,12 @@
 import { Effect, Option } from "effect"
 import * as HttpRouter from "effect/http/HttpRouter"
 import * as Response from "effect/http/HttpServerResponse"
-import type { Monitor } from "../../live/metrics/Monitor.js"
-import type { Node } from "../../node/Node.js"
-import { infoOf } from "../doctor/MetricChecks.js"
-import type { History } from "./History.js"
-import * as PageAssets from "./PageAssets.js"
-import * as StatusPage from "./StatusPage.js"
+import type { Monitor } from "../../live/metrics/Monitor.ts"
+import type { Node } from "../../node/Node.ts"
+import { infoOf } from "../doctor/MetricChecks.ts"
+import type { History } from "./History.ts"
+import * as PageAssets from "./PageAssets.ts"
+import * as StatusPage from "./StatusPage.ts"
 
 /** What the routes need of a node that has started. */
 export interface Running {

@@ -2,15 +2,15 @@
  * The status page: the cluster as one node knows it, and the last minutes of that node. The node
  * renders all of it, so the page needs its script only to stay current.
  */
-import type { Html } from "../../base/Html.js"
-import { html } from "../../base/Html.js"
-import { VERSION } from "../../live/Version.js"
-import type { MemberStatus, Status } from "../../node/Node.js"
-import * as Diagnosis from "../doctor/Diagnosis.js"
-import type { Info } from "../doctor/MetricChecks.js"
-import type { Sample } from "./History.js"
-import * as PageAssets from "./PageAssets.js"
-import * as Plot from "./Plot.js"
+import type { Html } from "../../base/Html.ts"
+import { html } from "../../base/Html.ts"
+import { VERSION } from "../../live/Version.ts"
+import type { MemberStatus, Status } from "../../node/Node.ts"
+import * as Diagnosis from "../doctor/Diagnosis.ts"
+import type { Info } from "../doctor/MetricChecks.ts"
+import type { Sample } from "./History.ts"
+import * as PageAssets from "./PageAssets.ts"
+import * as Plot from "./Plot.ts"
 
 const COUNT: Plot.Unit = { step: 1000, names: ["", " k", " M"] }
 

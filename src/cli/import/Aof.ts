@@ -7,10 +7,10 @@
 import { Effect } from "effect"
 import * as Files from "node:fs/promises"
 import * as Path from "node:path"
-import type { Head } from "../../kv/rdb/FileReader.js"
-import * as InputFile from "../../live/InputFile.js"
-import { CommandError } from "../CommandError.js"
-import * as Gzip from "./Gzip.js"
+import type { Head } from "../../kv/rdb/FileReader.ts"
+import * as InputFile from "../../live/InputFile.ts"
+import { CommandError } from "../CommandError.ts"
+import * as Gzip from "./Gzip.ts"
 
 export const ADVICE = "To get all data, start Redis on the whole AOF with --appendonly yes. Then " +
   `import from that server, or from the RDB file that "redis-cli --rdb dump.rdb" writes`

@@ -4,11 +4,11 @@
  * is lost, or if the source is flushed, it is unknown which keys have changed.
  */
 import { Effect, Iterable, type Scope, ScopedRef } from "effect"
-import type { Address } from "../../live/RedisClient.js"
-import type { Value } from "../../wire/RespValue.js"
-import { isError } from "../../wire/RespValue.js"
-import { CommandError } from "../CommandError.js"
-import * as Server from "./Server.js"
+import type { Address } from "../../live/RedisClient.ts"
+import type { Value } from "../../wire/RespValue.ts"
+import { isError } from "../../wire/RespValue.ts"
+import { CommandError } from "../CommandError.ts"
+import * as Server from "./Server.ts"
 
 /** Limit for the names that wait. Each counts as its length plus `NAME_BYTES`. */
 export const LIMIT_BYTES = 64 * 1024 * 1024

@@ -3,12 +3,12 @@
  * commands. Each type is a generator that yields a read of the source and receives its reply.
  */
 import { Array as Arrays } from "effect"
-import { PRODUCERS } from "../../kv/rdb/StreamReader.js"
-import type { History } from "../../kv/types/stream/Stream.js"
-import type { Command } from "../../live/RedisClient.js"
-import type { Value } from "../../wire/RespValue.js"
-import { inCommands } from "./Piece.js"
-import * as StreamEnd from "./StreamEnd.js"
+import { PRODUCERS } from "../../kv/rdb/StreamReader.ts"
+import type { History } from "../../kv/types/stream/Stream.ts"
+import type { Command } from "../../live/RedisClient.ts"
+import type { Value } from "../../wire/RespValue.ts"
+import { inCommands } from "./Piece.ts"
+import * as StreamEnd from "./StreamEnd.ts"
 
 /** What the copy of one key shares with its caller. */
 export interface Copy {

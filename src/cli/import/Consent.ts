@@ -1,9 +1,9 @@
 /** What an import does only with a flag, because it can destroy or hide data. */
 import { Effect, Number as Numbers } from "effect"
-import { CommandError } from "../CommandError.js"
-import * as ProbeKeys from "./ProbeKeys.js"
-import type { Server } from "./Server.js"
-import * as SourceInfo from "./SourceInfo.js"
+import { CommandError } from "../CommandError.ts"
+import * as ProbeKeys from "./ProbeKeys.ts"
+import type { Server } from "./Server.ts"
+import * as SourceInfo from "./SourceInfo.ts"
 
 export interface Flags {
   readonly replace: boolean

@@ -3,19 +3,19 @@
  * written anew from its beginning: from memory if it is in one batch, and otherwise from the file.
  */
 import { Clock, Effect, type Scope } from "effect"
-import type { Head } from "../../kv/rdb/FileReader.js"
-import { FileReader, RdbError } from "../../kv/rdb/FileReader.js"
-import { codeOf } from "../../live/SystemError.js"
-import { CommandError } from "../CommandError.js"
-import * as ProgressBar from "../ProgressBar.js"
-import * as Aof from "./Aof.js"
-import type { Copier } from "./Copier.js"
-import { isTransient, toError } from "./Copier.js"
-import * as Destination from "./Destination.js"
-import type { Batch } from "./FileBatches.js"
-import { FileBatches } from "./FileBatches.js"
-import * as Gzip from "./Gzip.js"
-import type { RdbFile } from "./RdbFile.js"
+import type { Head } from "../../kv/rdb/FileReader.ts"
+import { FileReader, RdbError } from "../../kv/rdb/FileReader.ts"
+import { codeOf } from "../../live/SystemError.ts"
+import { CommandError } from "../CommandError.ts"
+import * as ProgressBar from "../ProgressBar.ts"
+import * as Aof from "./Aof.ts"
+import type { Copier } from "./Copier.ts"
+import { isTransient, toError } from "./Copier.ts"
+import * as Destination from "./Destination.ts"
+import type { Batch } from "./FileBatches.ts"
+import { FileBatches } from "./FileBatches.ts"
+import * as Gzip from "./Gzip.ts"
+import type { RdbFile } from "./RdbFile.ts"
 
 /** `redis-cli --rdb -` leaves a mark of this many hexadecimal digits after the end. */
 const MARK_BYTES = 40

@@ -1,9 +1,9 @@
 /** What an import tells its user, whatever its source is, and from which its exit code follows. */
 import { Effect, Number as Numbers } from "effect"
-import { CommandError } from "../CommandError.js"
-import * as ProgressBar from "../ProgressBar.js"
-import * as ProbeKeys from "./ProbeKeys.js"
-import * as Server from "./Server.js"
+import { CommandError } from "../CommandError.ts"
+import * as ProgressBar from "../ProgressBar.ts"
+import * as ProbeKeys from "./ProbeKeys.ts"
+import * as Server from "./Server.ts"
 
 export interface ImportReport {
   readonly say: (line: string) => void

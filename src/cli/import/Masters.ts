@@ -1,12 +1,12 @@
 /** Finds the servers that hold the keys of a source: itself, or the masters of a Redis Cluster. */
 import { Effect } from "effect"
-import * as RedisClient from "../../live/RedisClient.js"
-import * as Members from "../../service/Members.js"
-import type { Value } from "../../wire/RespValue.js"
-import { isError } from "../../wire/RespValue.js"
-import { CommandError } from "../CommandError.js"
-import type { Server } from "./Server.js"
-import * as SourceInfo from "./SourceInfo.js"
+import * as RedisClient from "../../live/RedisClient.ts"
+import * as Members from "../../service/Members.ts"
+import type { Value } from "../../wire/RespValue.ts"
+import { isError } from "../../wire/RespValue.ts"
+import { CommandError } from "../CommandError.ts"
+import type { Server } from "./Server.ts"
+import * as SourceInfo from "./SourceInfo.ts"
 
 const SLOTS = 16_384
 

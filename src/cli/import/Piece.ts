@@ -1,10 +1,10 @@
 /**
  * What `raftcache import` has read about a key, and the commands that write it to the cluster.
  */
-import * as Limits from "../../contract/Command.js"
-import { ARGUMENT_OVERHEAD_BYTES } from "../../contract/Command.js"
-import * as Key from "../../contract/Key.js"
-import type { Command } from "../../live/RedisClient.js"
+import * as Limits from "../../contract/Command.ts"
+import { ARGUMENT_OVERHEAD_BYTES } from "../../contract/Command.ts"
+import * as Key from "../../contract/Key.ts"
+import type { Command } from "../../live/RedisClient.ts"
 
 export interface Field {
   readonly name: string

@@ -1,11 +1,11 @@
 /** Short-lived keys by which an import finds out which cluster a connection leads to. */
 import { Effect } from "effect"
 import { randomUUID } from "node:crypto"
-import { CommandError } from "../CommandError.js"
-import { NO_KEY } from "./Piece.js"
-import type { Server } from "./Server.js"
-import { PAGE_KEYS, scan } from "./Server.js"
-import * as SourceInfo from "./SourceInfo.js"
+import { CommandError } from "../CommandError.ts"
+import { NO_KEY } from "./Piece.ts"
+import type { Server } from "./Server.ts"
+import { PAGE_KEYS, scan } from "./Server.ts"
+import * as SourceInfo from "./SourceInfo.ts"
 
 const PREFIX = "raftcache:import:"
 

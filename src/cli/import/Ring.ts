@@ -3,13 +3,13 @@
  * of a key, so writes go through it. Everything else is asked of the clusters themselves.
  */
 import { Array as Arrays, Effect, type Scope } from "effect"
-import type { Address, Command } from "../../live/RedisClient.js"
-import type { ErrorReply, Value } from "../../wire/RespValue.js"
-import { isError, reasonOf } from "../../wire/RespValue.js"
-import { CommandError } from "../CommandError.js"
-import * as ProbeKeys from "./ProbeKeys.js"
-import type { Server } from "./Server.js"
-import { open as connect } from "./Server.js"
+import type { Address, Command } from "../../live/RedisClient.ts"
+import type { ErrorReply, Value } from "../../wire/RespValue.ts"
+import { isError, reasonOf } from "../../wire/RespValue.ts"
+import { CommandError } from "../CommandError.ts"
+import * as ProbeKeys from "./ProbeKeys.ts"
+import type { Server } from "./Server.ts"
+import { open as connect } from "./Server.ts"
 
 /**
  * Number of keys that are tried for each cluster. A cluster that has its share of the ring gets

@@ -2,9 +2,9 @@
  * What follows the entries of a stream, from a file or from a server. Redis loads, serves and saves
  * a stream whose counters contradict its entries. The cluster refuses those, so they are corrected.
  */
-import type { History } from "../../kv/types/stream/Stream.js"
-import * as StreamId from "../../kv/types/stream/StreamId.js"
-import type { Command } from "../../live/RedisClient.js"
+import type { History } from "../../kv/types/stream/Stream.ts"
+import * as StreamId from "../../kv/types/stream/StreamId.ts"
+import type { Command } from "../../live/RedisClient.ts"
 
 /** The entries that were copied. */
 export interface Entries {

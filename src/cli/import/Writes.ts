@@ -3,8 +3,8 @@
  * log, which costs each node far more than to store such a string.
  */
 import { Array as Arrays, Result } from "effect"
-import type { Command } from "../../live/RedisClient.js"
-import * as Piece from "./Piece.js"
+import type { Command } from "../../live/RedisClient.ts"
+import * as Piece from "./Piece.ts"
 
 /** Maximum number of keys in one `MSET`. */
 export const JOINED_KEYS = 64

@@ -5,19 +5,19 @@
  * links and the election timeout, and thereby which node is elected.
  */
 import { Effect } from "effect"
-import * as MemoryShares from "../../base/MemoryShares.js"
-import * as Command from "../../contract/Command.js"
-import { nodeLimits } from "../../raft/Limits.js"
-import type { Application, Machine, Request } from "../../sim/Application.js"
-import { application as cache } from "../../sim/cache/CacheApplication.js"
-import * as Dice from "../../sim/engine/Dice.js"
-import type { Operation, Scenario } from "../../sim/faults/Scenario.js"
-import type { Report } from "../../sim/report/Report.js"
-import * as Simulation from "../../sim/Simulation.js"
-import * as CommandFlags from "../CommandFlags.js"
-import * as Flags from "../Flags.js"
-import * as DemoStory from "./DemoStory.js"
-import { SimError } from "./SimSession.js"
+import * as MemoryShares from "../../base/MemoryShares.ts"
+import * as Command from "../../contract/Command.ts"
+import { nodeLimits } from "../../raft/Limits.ts"
+import type { Application, Machine, Request } from "../../sim/Application.ts"
+import { application as cache } from "../../sim/cache/CacheApplication.ts"
+import * as Dice from "../../sim/engine/Dice.ts"
+import type { Operation, Scenario } from "../../sim/faults/Scenario.ts"
+import type { Report } from "../../sim/report/Report.ts"
+import * as Simulation from "../../sim/Simulation.ts"
+import * as CommandFlags from "../CommandFlags.ts"
+import * as Flags from "../Flags.ts"
+import * as DemoStory from "./DemoStory.ts"
+import { SimError } from "./SimSession.ts"
 
 export const run = (argv: ReadonlyArray<string>) =>
   Effect.gen(function*() {

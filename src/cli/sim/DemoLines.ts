@@ -2,9 +2,9 @@
  * Describes the recorded events of a simulation as lines of text for `raftcache demo`: elections,
  * faults, requests and replies, truncated entries. DemoStory.ts summarizes what was replicated.
  */
-import type { NodeState, TraceEvent } from "../../sim/engine/Trace.js"
-import type { Operation } from "../../sim/faults/Scenario.js"
-import * as SimText from "./SimText.js"
+import type { NodeState, TraceEvent } from "../../sim/engine/Trace.ts"
+import type { Operation } from "../../sim/faults/Scenario.ts"
+import * as SimText from "./SimText.ts"
 
 export interface Line {
   readonly atMicros: number

@@ -2,12 +2,12 @@
  * The text that `raftcache demo` prints. It is derived only from the recorded events, so it is
  * correct even if the run takes an unexpected course.
  */
-import type { NodeState, TraceEvent } from "../../sim/engine/Trace.js"
-import { nodeId } from "../../sim/faults/Scenario.js"
-import type { Report } from "../../sim/report/Report.js"
-import type { Line } from "./DemoLines.js"
-import * as DemoLines from "./DemoLines.js"
-import * as SimText from "./SimText.js"
+import type { NodeState, TraceEvent } from "../../sim/engine/Trace.ts"
+import { nodeId } from "../../sim/faults/Scenario.ts"
+import type { Report } from "../../sim/report/Report.ts"
+import type { Line } from "./DemoLines.ts"
+import * as DemoLines from "./DemoLines.ts"
+import * as SimText from "./SimText.ts"
 
 export const COLUMNS_LIMIT = 100
 

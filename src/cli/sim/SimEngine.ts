@@ -3,10 +3,10 @@
  * this interface, so that their tests need no simulator.
  */
 import type { Result } from "effect"
-import type { DecisionLog } from "../../sim/engine/DecisionLog.js"
-import type { ApplicationName, Scenario } from "../../sim/faults/Scenario.js"
-import type { Report } from "../../sim/report/Report.js"
-import type { Progress, Shrunk } from "../../sim/report/Shrink.js"
+import type { DecisionLog } from "../../sim/engine/DecisionLog.ts"
+import type { ApplicationName, Scenario } from "../../sim/faults/Scenario.ts"
+import type { Report } from "../../sim/report/Report.ts"
+import type { Progress, Shrunk } from "../../sim/report/Shrink.ts"
 
 export interface RunOptions {
   /** The random choices to repeat. If `undefined`, new ones are drawn from the scenario's seed. */

@@ -3,14 +3,14 @@
  * failure, describes the smaller run in text, and renders its events as an HTML page.
  */
 import { Effect } from "effect"
-import { isStandardOutput } from "../../live/InputFile.js"
-import type { Report, Violation } from "../../sim/report/Report.js"
-import type { Progress } from "../../sim/report/Shrink.js"
-import * as ProgressBar from "../ProgressBar.js"
-import * as SimSeed from "./SimSeed.js"
-import type { Run, Session } from "./SimSession.js"
-import { messageOf, printNote, printResult, repeat, SimError } from "./SimSession.js"
-import { count, plural } from "./SimText.js"
+import { isStandardOutput } from "../../live/InputFile.ts"
+import type { Report, Violation } from "../../sim/report/Report.ts"
+import type { Progress } from "../../sim/report/Shrink.ts"
+import * as ProgressBar from "../ProgressBar.ts"
+import * as SimSeed from "./SimSeed.ts"
+import type { Run, Session } from "./SimSession.ts"
+import { messageOf, printNote, printResult, repeat, SimError } from "./SimSession.ts"
+import { count, plural } from "./SimText.ts"
 
 const write = (
   { environment }: Session,

@@ -2,9 +2,9 @@
  * The options of `raftcache sim`, and which of them can be combined.
  */
 import { Effect, Result } from "effect"
-import type { ApplicationName } from "../../sim/faults/Scenario.js"
-import { DEFAULT_SEEDS, SEED_LIMIT, sim } from "../CommandFlags.js"
-import * as Flags from "../Flags.js"
+import type { ApplicationName } from "../../sim/faults/Scenario.ts"
+import { DEFAULT_SEEDS, SEED_LIMIT, sim } from "../CommandFlags.ts"
+import * as Flags from "../Flags.ts"
 
 const MINUTE_MILLIS = 60_000
 

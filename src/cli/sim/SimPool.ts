@@ -5,10 +5,10 @@
  */
 import { Effect, type Scope } from "effect"
 import { Worker } from "node:worker_threads"
-import type { Report } from "../../sim/report/Report.js"
-import type { Progress, Shrunk } from "../../sim/report/Shrink.js"
-import type { Engine } from "./SimEngine.js"
-import * as SimSeed from "./SimSeed.js"
+import type { Report } from "../../sim/report/Report.ts"
+import type { Progress, Shrunk } from "../../sim/report/Shrink.ts"
+import type { Engine } from "./SimEngine.ts"
+import * as SimSeed from "./SimSeed.ts"
 
 /**
  * Limits of a thread that runs simulations. Simulations create much short-lived garbage. With V8's

@@ -3,9 +3,9 @@
  * elsewhere as a line every few seconds, so that a log file stays short.
  */
 import { Duration, Effect, type Scope } from "effect"
-import type { Terminal } from "../ProgressBar.js"
-import * as ProgressBar from "../ProgressBar.js"
-import * as SimText from "./SimText.js"
+import type { Terminal } from "../ProgressBar.ts"
+import * as ProgressBar from "../ProgressBar.ts"
+import * as SimText from "./SimText.ts"
 
 export interface Position extends ProgressBar.Position {
   readonly seeds: number

@@ -2,7 +2,7 @@
  * Describes a scenario in a compact text: the random settings of a seed, and every fault with its
  * time.
  */
-import * as FaultText from "../../sim/faults/FaultText.js"
+import * as FaultText from "../../sim/faults/FaultText.ts"
 import type {
   ClockConditions,
   Delay,
@@ -13,10 +13,10 @@ import type {
   Operation,
   Scenario,
   Schedule
-} from "../../sim/faults/Scenario.js"
-import { nodeId } from "../../sim/faults/Scenario.js"
-import * as TimeoutText from "../../sim/faults/TimeoutText.js"
-import { count, micros, plural } from "./SimText.js"
+} from "../../sim/faults/Scenario.ts"
+import { nodeId } from "../../sim/faults/Scenario.ts"
+import * as TimeoutText from "../../sim/faults/TimeoutText.ts"
+import { count, micros, plural } from "./SimText.ts"
 
 /** Formats a delay: its minimum, and the average of the random delay on top of it. */
 const delay = ({ leastMicros, meanMicros }: Delay): string =>

@@ -2,9 +2,9 @@
  * Runs the simulation of one seed, and returns a summary that is short enough for a worker thread
  * to send back.
  */
-import type { ApplicationName, Scenario } from "../../sim/faults/Scenario.js"
-import type { Report, Violation } from "../../sim/report/Report.js"
-import type { Engine } from "./SimEngine.js"
+import type { ApplicationName, Scenario } from "../../sim/faults/Scenario.ts"
+import type { Report, Violation } from "../../sim/report/Report.ts"
+import type { Engine } from "./SimEngine.ts"
 
 /** The settings for all seeds of one `raftcache sim` command. */
 export interface Settings {

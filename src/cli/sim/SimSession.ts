@@ -2,16 +2,16 @@
  * The types and the print functions that the modules of `raftcache sim` share.
  */
 import { Data, Effect, type Scope } from "effect"
-import { isStandardOutput } from "../../live/InputFile.js"
-import type { DecisionLog } from "../../sim/engine/DecisionLog.js"
-import type { Scenario } from "../../sim/faults/Scenario.js"
-import type { Report } from "../../sim/report/Report.js"
-import type { Terminal } from "../ProgressBar.js"
-import type { Engine } from "./SimEngine.js"
-import type { Options } from "./SimOptions.js"
-import type { Runner } from "./SimPool.js"
-import type { Settings } from "./SimSeed.js"
-import type { Tally } from "./SimTally.js"
+import { isStandardOutput } from "../../live/InputFile.ts"
+import type { DecisionLog } from "../../sim/engine/DecisionLog.ts"
+import type { Scenario } from "../../sim/faults/Scenario.ts"
+import type { Report } from "../../sim/report/Report.ts"
+import type { Terminal } from "../ProgressBar.ts"
+import type { Engine } from "./SimEngine.ts"
+import type { Options } from "./SimOptions.ts"
+import type { Runner } from "./SimPool.ts"
+import type { Settings } from "./SimSeed.ts"
+import type { Tally } from "./SimTally.ts"
 
 /** A run failed, or its report could not be written. */
 export class SimError extends Data.TaggedError("SimError")<{ readonly message: string }> {}

@@ -3,7 +3,7 @@
  * end, so they are the same for any number of threads.
  */
 import { createHash } from "node:crypto"
-import type { Summary } from "./SimSeed.js"
+import type { Summary } from "./SimSeed.ts"
 
 export interface Tally {
   seeds: number

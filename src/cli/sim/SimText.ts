@@ -1,8 +1,8 @@
 /**
  * Formats the messages and numbers of `raftcache sim`.
  */
-import type { Summary } from "./SimSeed.js"
-import * as SimTally from "./SimTally.js"
+import type { Summary } from "./SimSeed.ts"
+import * as SimTally from "./SimTally.ts"
 
 export const count = (value: number): string => value.toLocaleString("en-US")
 

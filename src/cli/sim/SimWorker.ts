@@ -4,9 +4,9 @@
  * that contains SimPool.ts.
  */
 import { parentPort, workerData } from "node:worker_threads"
-import * as SimLive from "./SimLive.js"
-import type { Answer, Task } from "./SimPool.js"
-import * as SimSeed from "./SimSeed.js"
+import * as SimLive from "./SimLive.ts"
+import type { Answer, Task } from "./SimPool.ts"
+import * as SimSeed from "./SimSeed.ts"
 
 const settings = workerData as SimSeed.Settings
 

@@ -3,7 +3,7 @@
  * given, and those that it has learned from the cluster. The latter may be useless where ports are
  * mapped, so a round begins with the given ones, and returns to them after each learned one.
  */
-import type { Draw } from "../../base/PseudoRandom.js"
+import type { Draw } from "../../base/PseudoRandom.ts"
 
 export class Addresses {
   readonly #given: ReadonlyArray<string>

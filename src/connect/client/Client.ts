@@ -5,17 +5,17 @@
  */
 import type { Scope } from "effect"
 import { Clock, Deferred, Duration, Effect, FiberHandle, Random } from "effect"
-import type { Access } from "../../access/Access.js"
-import * as Wakeups from "../../access/Wakeups.js"
-import * as PseudoRandom from "../../base/PseudoRandom.js"
-import * as ClientCommand from "../../contract/ClientCommand.js"
-import type { LinkFailure } from "../../service/ClientNetwork.js"
-import { ClientNetwork } from "../../service/ClientNetwork.js"
-import { monotonicMillis } from "../../service/MonotonicTime.js"
-import type { ClientLimits } from "../Limits.js"
-import type { NearCache } from "./NearCache.js"
-import type { Near, Parts } from "./Session.js"
-import { Session } from "./Session.js"
+import type { Access } from "../../access/Access.ts"
+import * as Wakeups from "../../access/Wakeups.ts"
+import * as PseudoRandom from "../../base/PseudoRandom.ts"
+import * as ClientCommand from "../../contract/ClientCommand.ts"
+import type { LinkFailure } from "../../service/ClientNetwork.ts"
+import { ClientNetwork } from "../../service/ClientNetwork.ts"
+import { monotonicMillis } from "../../service/MonotonicTime.ts"
+import type { ClientLimits } from "../Limits.ts"
+import type { NearCache } from "./NearCache.ts"
+import type { Near, Parts } from "./Session.ts"
+import { Session } from "./Session.ts"
 
 export interface Settings extends Pick<Parts, "failFast" | "keepsRow" | "used"> {
   /** The time after which a request fails, however many nodes it has tried. */

@@ -1,6 +1,6 @@
 /** Tells the application's log when a client cannot use a node, and when it has one again. */
 import type { LogLevel } from "effect"
-import type { Trouble } from "./Connection.js"
+import type { Trouble } from "./Connection.ts"
 
 export type Log = (level: LogLevel.Severity, message: string) => void
 

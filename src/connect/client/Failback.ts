@@ -2,10 +2,10 @@
  * Brings a client back to the first node that served it. Otherwise a rolling restart would leave
  * the last node without clients. A second connection tries that node, so no request waits for it.
  */
-import type { Draw } from "../../base/PseudoRandom.js"
-import type { ClientNetwork } from "../../service/ClientNetwork.js"
-import * as ErrorReason from "../../wire/ErrorReason.js"
-import { Connection } from "./Connection.js"
+import type { Draw } from "../../base/PseudoRandom.ts"
+import type { ClientNetwork } from "../../service/ClientNetwork.ts"
+import * as ErrorReason from "../../wire/ErrorReason.ts"
+import { Connection } from "./Connection.ts"
 
 /** Two tries are between this and twice this apart, so that not all clients come at once. */
 export const RETURN_MILLIS = 5_000

@@ -3,12 +3,12 @@
  * the leases that belong to the row. Both are asked for only when a write needs them, so a client
  * that only reads leaves nothing in the cluster.
  */
-import type { Cancel, Failure, LeaseWatcher } from "../../access/Access.js"
-import type { Credentials } from "../../contract/ClientCommand.js"
-import * as ClientCommand from "../../contract/ClientCommand.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Connection } from "./Connection.js"
-import type { Failover } from "./Failover.js"
+import type { Cancel, Failure, LeaseWatcher } from "../../access/Access.ts"
+import type { Credentials } from "../../contract/ClientCommand.ts"
+import * as ClientCommand from "../../contract/ClientCommand.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { Connection } from "./Connection.ts"
+import type { Failover } from "./Failover.ts"
 
 export interface Parts {
   readonly failover: Pick<Failover, "seen" | "welcome">

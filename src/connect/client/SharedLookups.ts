@@ -3,10 +3,10 @@
  * of the turn of the event loop, or before any other message, so the order of the link stays that
  * of the calls.
  */
-import type { AfterIo } from "../../base/ReadSlices.js"
-import type { Key } from "../../contract/Key.js"
-import type { Asked, Lookups } from "../Protocol.js"
-import { LOOKUP_KEYS, SHARED_LOOKUPS } from "../Protocol.js"
+import type { AfterIo } from "../../base/ReadSlices.ts"
+import type { Key } from "../../contract/Key.ts"
+import type { Asked, Lookups } from "../Protocol.ts"
+import { LOOKUP_KEYS, SHARED_LOOKUPS } from "../Protocol.ts"
 
 /** A message takes no further lookup once its keys have this size. */
 const KEYS_BYTES = 64 * 1024

@@ -3,13 +3,13 @@
  * its last `Synced`, and a subscription from its position in the log, if that node has the
  * messages.
  */
-import type { Answer, Cancel, Changes, Failure } from "../../access/Access.js"
-import type { Feed, Start, Subscriber } from "../../access/Access.js"
-import type { Key } from "../../contract/Key.js"
-import type { Position } from "../../kv/store/MessageHistory.js"
-import type { Told } from "../Protocol.js"
-import type { Connection, Handler } from "./Connection.js"
-import type { Failover } from "./Failover.js"
+import type { Answer, Cancel, Changes, Failure } from "../../access/Access.ts"
+import type { Feed, Start, Subscriber } from "../../access/Access.ts"
+import type { Key } from "../../contract/Key.ts"
+import type { Position } from "../../kv/store/MessageHistory.ts"
+import type { Told } from "../Protocol.ts"
+import type { Connection, Handler } from "./Connection.ts"
+import type { Failover } from "./Failover.ts"
 
 interface Stream {
   /** Infinity once it has begun. */

@@ -3,18 +3,18 @@
  * Each gets the answer that it would get alone. A lookup that is denied, long or overdue neither
  * fails another one, nor delays a short one until a later write is applied.
  */
-import type { Fetch, Fetched } from "../../access/Access.js"
-import * as Queries from "../../access/node/Queries.js"
-import * as StoreReads from "../../access/node/StoreReads.js"
-import type { Key } from "../../contract/Key.js"
-import { tooLarge } from "../../contract/replies/ErrorTexts.js"
-import type { Rights } from "../../kv/acl/Permissions.js"
-import type { Store } from "../../kv/store/Store.js"
-import type { Node, ReadMode, ReadOutcome } from "../../node/Node.js"
-import type { Told } from "../Protocol.js"
-import * as Protocol from "../Protocol.js"
-import * as Authorization from "./Authorization.js"
-import type { ReplyQueue } from "./ReplyQueue.js"
+import type { Fetch, Fetched } from "../../access/Access.ts"
+import * as Queries from "../../access/node/Queries.ts"
+import * as StoreReads from "../../access/node/StoreReads.ts"
+import type { Key } from "../../contract/Key.ts"
+import { tooLarge } from "../../contract/replies/ErrorTexts.ts"
+import type { Rights } from "../../kv/acl/Permissions.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import type { Node, ReadMode, ReadOutcome } from "../../node/Node.ts"
+import type { Told } from "../Protocol.ts"
+import * as Protocol from "../Protocol.ts"
+import * as Authorization from "./Authorization.ts"
+import type { ReplyQueue } from "./ReplyQueue.ts"
 
 export interface Lookup {
   readonly query: Fetch

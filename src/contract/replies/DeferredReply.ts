@@ -5,8 +5,8 @@
  * connection writes the reply in steps (Steps.ts). Each reply shows the store as its command saw
  * it.
  */
-import type { Steps } from "../../base/Steps.js"
-import type { Reply } from "./Reply.js"
+import type { Steps } from "../../base/Steps.ts"
+import type { Reply } from "./Reply.ts"
 
 /** Estimated heap of a frozen view, most of which is its list of the tables of the index. */
 export const VIEW_BYTES = 40 * 1024

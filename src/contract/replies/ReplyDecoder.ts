@@ -3,12 +3,12 @@
  * deferred replies (DeferredReply.ts). A list may have a million items, so it is written in steps
  * (Steps.ts) as it is decoded.
  */
-import * as VarInt from "../../base/bytes/VarInt.js"
-import type { Steps } from "../../base/Steps.js"
-import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
-import type { DeferredReply } from "./DeferredReply.js"
-import * as EncodedReply from "./EncodedReply.js"
-import type { Reply } from "./Reply.js"
+import * as VarInt from "../../base/bytes/VarInt.ts"
+import type { Steps } from "../../base/Steps.ts"
+import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.ts"
+import type { DeferredReply } from "./DeferredReply.ts"
+import * as EncodedReply from "./EncodedReply.ts"
+import type { Reply } from "./Reply.ts"
 
 export class ReplyDecoder {
   readonly #cursor: VarInt.Cursor

@@ -5,16 +5,16 @@
  * the encoded reply longer than a limit are deferred (DeferredReply.ts). A list that would hold
  * more memory than `limitBytes` is dropped as a whole, which its commands do not notice.
  */
-import { ByteBuilder } from "../../base/bytes/ByteBuilder.js"
-import type { Integer } from "../../base/bytes/Integer.js"
-import type { Slab } from "../../base/bytes/Slab.js"
-import * as Steps from "../../base/Steps.js"
-import type { DeferredRead, DeferredReply } from "./DeferredReply.js"
-import { endAll, VIEW_BYTES } from "./DeferredReply.js"
-import * as EncodedReply from "./EncodedReply.js"
-import { DROPPED } from "./ErrorTexts.js"
-import type { Reply } from "./Reply.js"
-import { ReplyDecoder } from "./ReplyDecoder.js"
+import { ByteBuilder } from "../../base/bytes/ByteBuilder.ts"
+import type { Integer } from "../../base/bytes/Integer.ts"
+import type { Slab } from "../../base/bytes/Slab.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { DeferredRead, DeferredReply } from "./DeferredReply.ts"
+import { endAll, VIEW_BYTES } from "./DeferredReply.ts"
+import * as EncodedReply from "./EncodedReply.ts"
+import { DROPPED } from "./ErrorTexts.ts"
+import type { Reply } from "./Reply.ts"
+import { ReplyDecoder } from "./ReplyDecoder.ts"
 
 const dropped = EncodedReply.error(DROPPED)
 

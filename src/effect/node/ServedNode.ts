@@ -1,13 +1,13 @@
 /** A node of the cache, with the server for Redis clients that its option `redis` asks for. */
 import { Effect, Layer, Result } from "effect"
-import { Invalid } from "../../cache/CacheError.js"
-import type { World } from "../../cache/node/NodePorts.js"
-import * as RaftCache from "../../cache/RaftCache.js"
-import * as Simulated from "../../cache/Simulated.js"
-import * as NodeOptions from "../../live/NodeOptions.js"
-import type * as OptionTable from "../../live/options/OptionTable.js"
-import * as RedisServer from "../../redis/server/Server.js"
-import * as ClientTls from "../../redis/tls/ClientTls.js"
+import { Invalid } from "../../cache/CacheError.ts"
+import type { World } from "../../cache/node/NodePorts.ts"
+import * as RaftCache from "../../cache/RaftCache.ts"
+import * as Simulated from "../../cache/Simulated.ts"
+import * as NodeOptions from "../../live/NodeOptions.ts"
+import type * as OptionTable from "../../live/options/OptionTable.ts"
+import * as RedisServer from "../../redis/server/Server.ts"
+import * as ClientTls from "../../redis/tls/ClientTls.ts"
 
 type Served = Layer.Layer<RaftCache.Services, RaftCache.StartError | RedisServer.RedisServerError>
 

@@ -3,12 +3,12 @@
  * then its channels. The keys, and whether they are read or written, follow from the description of
  * the command. The tables in this file have what a description does not say.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Words } from "../../contract/Command.js"
-import { indexesOf, namesKeys, patternIn } from "../../contract/KeyPositions.js"
-import type { Description } from "../commands/Description.js"
-import type { PatternList } from "./PatternList.js"
-import type { Access, Rights } from "./Permissions.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Words } from "../../contract/Command.ts"
+import { indexesOf, namesKeys, patternIn } from "../../contract/KeyPositions.ts"
+import type { Description } from "../commands/Description.ts"
+import type { PatternList } from "./PatternList.ts"
+import type { Access, Rights } from "./Permissions.ts"
 
 /**
  * Maximum number of comparisons with patterns for all names of one request, so that the check does

@@ -2,11 +2,11 @@
  * The rights of a restricted user as a part of a log entry (`ScriptSettings` in Command.ts). Each
  * node has its own users, but all replicas must refuse the same calls of a script.
  */
-import * as Fields from "../../base/bytes/Fields.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import { PatternList } from "./PatternList.js"
-import type { Granted, Rights } from "./Permissions.js"
-import * as Permissions from "./Permissions.js"
+import * as Fields from "../../base/bytes/Fields.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import { PatternList } from "./PatternList.ts"
+import type { Granted, Rights } from "./Permissions.ts"
+import * as Permissions from "./Permissions.ts"
 
 /** Maximum length of encoded rights. Every entry with a script of the user repeats them. */
 export const LIMIT_BYTES = 64 * 1024

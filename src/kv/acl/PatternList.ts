@@ -3,7 +3,7 @@
  * choose the names, so the work for one name is limited: a name that takes more than
  * `Pattern.STEPS_LIMIT` comparisons counts as not matched, which denies access to it.
  */
-import * as Pattern from "../../base/bytes/Pattern.js"
+import * as Pattern from "../../base/bytes/Pattern.ts"
 
 /** A text without special characters and one star at its end, such as `app:*`. */
 const PREFIX = /^[^*?[\\]*\*$/

@@ -3,7 +3,7 @@
  * Every connection refers to the permissions of its user. All users without restrictions share
  * `ALL`, so that one comparison tells that a request needs no check.
  */
-import { PatternList } from "./PatternList.js"
+import { PatternList } from "./PatternList.ts"
 
 /**
  * What a command does with a key, or what a key pattern permits. `"none"` is for commands such as

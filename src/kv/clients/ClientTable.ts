@@ -4,10 +4,10 @@
  * that is kept here, and is not applied twice. The table is replicated. It is not made of keys, so
  * neither FLUSHALL nor the memory limit affects it: it has limits of its own.
  */
-import * as Fields from "../../base/bytes/Fields.js"
-import type { Credentials, OpenClient } from "../../contract/ClientCommand.js"
-import { UNANSWERED_LIMIT } from "../../contract/ClientCommand.js"
-import { CLIENT } from "../values/SnapshotKind.js"
+import * as Fields from "../../base/bytes/Fields.ts"
+import type { Credentials, OpenClient } from "../../contract/ClientCommand.ts"
+import { UNANSWERED_LIMIT } from "../../contract/ClientCommand.ts"
+import { CLIENT } from "../values/SnapshotKind.ts"
 
 export const CLIENTS_LIMIT = 10_000
 

@@ -4,9 +4,9 @@
  * write costs it nothing. A client's idle time begins at the first look after its last entry, and
  * anew for a new leader: a row may end late, but never early.
  */
-import type { Idle } from "../../contract/ClientCommand.js"
-import * as Command from "../../contract/Command.js"
-import type { Store } from "../store/Store.js"
+import type { Idle } from "../../contract/ClientCommand.ts"
+import * as Command from "../../contract/Command.ts"
+import type { Store } from "../store/Store.ts"
 
 /** The time between two looks at the table. */
 export const INTERVAL_MILLIS = 1_000

@@ -4,18 +4,18 @@
  * A long read keeps a frozen (read-only) view of the store, and runs on that view when its reply is
  * due.
  */
-import { Slab } from "../../base/bytes/Slab.js"
-import * as Steps from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import type { DeferredRead, DeferredReply } from "../../contract/replies/DeferredReply.js"
-import { endAll, isRead, valueBytes, VIEW_BYTES } from "../../contract/replies/DeferredReply.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Reply } from "../../contract/replies/Reply.js"
-import { ReplyDecoder } from "../../contract/replies/ReplyDecoder.js"
-import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
-import type { Limits } from "../Limits.js"
-import type { Database } from "../store/Database.js"
-import type { Context, DataCommand } from "./DataCommand.js"
+import { Slab } from "../../base/bytes/Slab.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import type { DeferredRead, DeferredReply } from "../../contract/replies/DeferredReply.ts"
+import { endAll, isRead, valueBytes, VIEW_BYTES } from "../../contract/replies/DeferredReply.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { Reply } from "../../contract/replies/Reply.ts"
+import { ReplyDecoder } from "../../contract/replies/ReplyDecoder.ts"
+import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.ts"
+import type { Limits } from "../Limits.ts"
+import type { Database } from "../store/Database.ts"
+import type { Context, DataCommand } from "./DataCommand.ts"
 
 export const TOO_MANY_VIEWS = "ERR too many long reads wait for their replies at this node, so " +
   "this read was not executed. Send fewer at once"

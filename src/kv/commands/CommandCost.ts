@@ -8,14 +8,14 @@
  * keys if it names none. A command flagged "fast" has no such cost: as in Redis, the flag means
  * that it takes the same time whatever the keys hold.
  */
-import * as LongDouble from "../../base/bytes/LongDouble.js"
-import { VISIT_BYTES } from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import * as Key from "../../contract/Key.js"
-import type { KeyPositions } from "../../contract/KeyPositions.js"
-import { indexesOf, namesKeys } from "../../contract/KeyPositions.js"
-import * as Levels from "../../contract/Levels.js"
-import type { Database } from "../store/Database.js"
+import * as LongDouble from "../../base/bytes/LongDouble.ts"
+import { VISIT_BYTES } from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import * as Key from "../../contract/Key.ts"
+import type { KeyPositions } from "../../contract/KeyPositions.ts"
+import { indexesOf, namesKeys } from "../../contract/KeyPositions.ts"
+import * as Levels from "../../contract/Levels.ts"
+import type { Database } from "../store/Database.ts"
 
 export type CommandCost = (words: Words, store: Database) => number
 

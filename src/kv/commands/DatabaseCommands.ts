@@ -1,10 +1,10 @@
 /** The commands on whole databases, and MOVE, which takes a key from one to another. */
-import * as Levels from "../../contract/Levels.js"
-import { keyAt, matches } from "../../contract/Words.js"
-import * as CommandCost from "./CommandCost.js"
-import type { Context, DataCommand, Run } from "./DataCommand.js"
-import { access, entriesOf, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.js"
-import * as Selection from "./Selection.js"
+import * as Levels from "../../contract/Levels.ts"
+import { keyAt, matches } from "../../contract/Words.ts"
+import * as CommandCost from "./CommandCost.ts"
+import type { Context, DataCommand, Run } from "./DataCommand.ts"
+import { access, entriesOf, READS_AND_CHANGES, SYNTAX_ERROR } from "./DataCommand.ts"
+import * as Selection from "./Selection.ts"
 
 export const SAME_OBJECT = "ERR source and destination objects are the same"
 

@@ -3,11 +3,11 @@
  * that may keep the string ends the series. That follows from its description, and not from what it
  * then does, so that the cost of a log entry is predictable.
  */
-import type { Words } from "../../contract/Command.js"
-import { indexesOf, namesKeys } from "../../contract/KeyPositions.js"
-import * as Levels from "../../contract/Levels.js"
-import type { Database } from "../store/Database.js"
-import type { DataCommand } from "./DataCommand.js"
+import type { Words } from "../../contract/Command.ts"
+import { indexesOf, namesKeys } from "../../contract/KeyPositions.ts"
+import * as Levels from "../../contract/Levels.ts"
+import type { Database } from "../store/Database.ts"
+import type { DataCommand } from "./DataCommand.ts"
 
 /** Called before each command of an entry. One without keys may keep any string. */
 export const endBefore = (command: DataCommand, words: Words, store: Database): void => {

@@ -2,10 +2,10 @@
  * Converts the times in requests into expiration times. A request gives a time in seconds or in
  * milliseconds, relative to 1970 or to the current time (`Store.timeMillis`).
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import type { Words } from "../../contract/Command.js"
-import { matches } from "../../contract/Words.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import type { Words } from "../../contract/Command.ts"
+import { matches } from "../../contract/Words.ts"
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.ts"
 
 export type Unit = "ex" | "px" | "exat" | "pxat"
 

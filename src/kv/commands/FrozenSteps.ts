@@ -2,8 +2,8 @@
  * Executes long reads in steps (Steps.ts), on a frozen view of the store that later writes do not
  * change.
  */
-import type { Steps } from "../../base/Steps.js"
-import type { Database } from "../store/Database.js"
+import type { Steps } from "../../base/Steps.ts"
+import type { Database } from "../store/Database.ts"
 
 /**
  * Freezes the store at once, and returns steps that execute `run` on the frozen view. The last step

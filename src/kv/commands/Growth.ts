@@ -3,11 +3,11 @@
  * refuses writes before an entry only, so one entry of such writes could outgrow every replica.
  * These estimates decide what is written, so they look at replicated state only.
  */
-import * as Levels from "../../contract/Levels.js"
-import type { Database } from "../store/Database.js"
-import { ofKey } from "./CommandCost.js"
-import type { LargeWrite } from "./LargeWrites.js"
-import { sizeOf } from "./LargeWrites.js"
+import * as Levels from "../../contract/Levels.ts"
+import type { Database } from "../store/Database.ts"
+import { ofKey } from "./CommandCost.ts"
+import type { LargeWrite } from "./LargeWrites.ts"
+import { sizeOf } from "./LargeWrites.ts"
 
 export type Estimate = (write: LargeWrite) => number
 

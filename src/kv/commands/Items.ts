@@ -2,19 +2,19 @@
  * Parts of the commands on types that are made of trees (values/TreeType.ts): finding the value of
  * a key, ranges of indexes, and replies with many items.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import type { Steps } from "../../base/Steps.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import type { Key } from "../../contract/Key.js"
-import { tooLong } from "../../contract/replies/Reply.js"
-import { keyAt, matches } from "../../contract/Words.js"
-import type { Database } from "../store/Database.js"
-import type { Tree } from "../values/Tree.js"
-import { workOf } from "../values/TreeType.js"
-import type { Collection, CollectionType } from "../values/Value.js"
-import type { Context, Run } from "./DataCommand.js"
-import { access, collectionIn, lookUp, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import type { Steps } from "../../base/Steps.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import type { Key } from "../../contract/Key.ts"
+import { tooLong } from "../../contract/replies/Reply.ts"
+import { keyAt, matches } from "../../contract/Words.ts"
+import type { Database } from "../store/Database.ts"
+import type { Tree } from "../values/Tree.ts"
+import { workOf } from "../values/TreeType.ts"
+import type { Collection, CollectionType } from "../values/Value.ts"
+import type { Context, Run } from "./DataCommand.ts"
+import { access, collectionIn, lookUp, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.ts"
 
 /**
  * `value` is undefined if the key does not exist. It must be modified only by `Database.change`.

@@ -2,20 +2,20 @@
  * The commands on keys of any type: https://redis.io/docs/latest/commands/?group=generic.
  * Arguments, options, replies and errors are those of Redis 7.0.
  */
-import * as Steps from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import type { Key } from "../../contract/Key.js"
-import * as Keys from "../../contract/Key.js"
-import { keyAt, matches } from "../../contract/Words.js"
-import type { Database } from "../store/Database.js"
-import type { KeyRecord } from "../store/KeyRecord.js"
-import type { Stored } from "../store/Stored.js"
-import * as Usage from "../store/Usage.js"
-import { typeOf, types } from "../types/Types.js"
-import * as Size from "../values/Size.js"
-import * as CommandCost from "./CommandCost.js"
-import { SAME_OBJECT } from "./DatabaseCommands.js"
-import type { Context, DataCommand, Run } from "./DataCommand.js"
+import * as Steps from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import type { Key } from "../../contract/Key.ts"
+import * as Keys from "../../contract/Key.ts"
+import { keyAt, matches } from "../../contract/Words.ts"
+import type { Database } from "../store/Database.ts"
+import type { KeyRecord } from "../store/KeyRecord.ts"
+import type { Stored } from "../store/Stored.ts"
+import * as Usage from "../store/Usage.ts"
+import { typeOf, types } from "../types/Types.ts"
+import * as Size from "../values/Size.ts"
+import * as CommandCost from "./CommandCost.ts"
+import { SAME_OBJECT } from "./DatabaseCommands.ts"
+import type { Context, DataCommand, Run } from "./DataCommand.ts"
 import {
   access,
   entriesOf,
@@ -28,12 +28,12 @@ import {
   SYNTAX_ERROR,
   UNCERTAIN,
   UNORDERED
-} from "./DataCommand.js"
-import type { ReplyTypes } from "./Description.js"
-import * as Growth from "./Growth.js"
-import * as KeyReads from "./KeyReads.js"
-import * as Scanning from "./Scanning.js"
-import * as Selection from "./Selection.js"
+} from "./DataCommand.ts"
+import type { ReplyTypes } from "./Description.ts"
+import * as Growth from "./Growth.ts"
+import * as KeyReads from "./KeyReads.ts"
+import * as Scanning from "./Scanning.ts"
+import * as Selection from "./Selection.ts"
 
 const NO_SUCH_KEY = "ERR no such key"
 

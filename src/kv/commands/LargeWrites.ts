@@ -3,10 +3,10 @@
  * must run in steps, and take no longer than visiting each of its collections a few times. These
  * checks decide what is written, so they look at replicated state only.
  */
-import type { Words } from "../../contract/Command.js"
-import type { Key } from "../../contract/Key.js"
-import * as Levels from "../../contract/Levels.js"
-import type { Database } from "../store/Database.js"
+import type { Words } from "../../contract/Command.ts"
+import type { Key } from "../../contract/Key.ts"
+import * as Levels from "../../contract/Levels.ts"
+import type { Database } from "../store/Database.ts"
 
 export interface LargeWrite {
   readonly store: Database

@@ -1,10 +1,10 @@
 /**
  * The replies to MGET and HMGET: the values of several keys or fields, which may be long and many.
  */
-import * as Steps from "../../base/Steps.js"
-import type { Reply } from "../../contract/replies/Reply.js"
-import { tooLong } from "../../contract/replies/Reply.js"
-import type { Context } from "./DataCommand.js"
+import * as Steps from "../../base/Steps.ts"
+import type { Reply } from "../../contract/replies/Reply.ts"
+import { tooLong } from "../../contract/replies/Reply.ts"
+import type { Context } from "./DataCommand.ts"
 
 export type ManyValues = ReadonlyArray<Uint8Array | undefined>
 

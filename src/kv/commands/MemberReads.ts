@@ -2,17 +2,17 @@
  * The reads that sets and sorted sets share: scans and random members (values/Members.ts). A
  * `Format` gets whole items, from which `Members` takes the member and its value.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Steps from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import { tooLong } from "../../contract/replies/Reply.js"
-import type { Members } from "../values/Members.js"
-import { placeIn } from "../values/Members.js"
-import type { Tree } from "../values/Tree.js"
-import type { Context } from "./DataCommand.js"
-import * as Items from "./Items.js"
-import * as Sampling from "./Sampling.js"
-import * as Scanning from "./Scanning.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import { tooLong } from "../../contract/replies/Reply.ts"
+import type { Members } from "../values/Members.ts"
+import { placeIn } from "../values/Members.ts"
+import type { Tree } from "../values/Tree.ts"
+import type { Context } from "./DataCommand.ts"
+import * as Items from "./Items.ts"
+import * as Sampling from "./Sampling.ts"
+import * as Scanning from "./Scanning.ts"
 
 /**
  * Replies to `key cursor [options]`, whose cursor is `place`. `members` is undefined if the key

@@ -2,12 +2,12 @@
  * MEMORY USAGE: https://redis.io/docs/latest/commands/memory-usage. Reports the size estimate that
  * eviction uses (values/Size.ts). It is the same on every node.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import type { Words } from "../../contract/Command.js"
-import { keyAt, matches } from "../../contract/Words.js"
-import * as CommandCost from "./CommandCost.js"
-import type { DataCommand, Run } from "./DataCommand.js"
-import { entriesOf, LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import type { Words } from "../../contract/Command.ts"
+import { keyAt, matches } from "../../contract/Words.ts"
+import * as CommandCost from "./CommandCost.ts"
+import type { DataCommand, Run } from "./DataCommand.ts"
+import { entriesOf, LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.ts"
 
 /**
  * Returns the error if the options are invalid. Valid options have no effect: a value is always

@@ -2,12 +2,12 @@
  * Tells whether a read would meet an overdue key or hash field (store/Overdue.ts), before the read
  * has written a part of its reply or counted a miss.
  */
-import { WORDS_AT_ONCE } from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import type { KeyPositions } from "../../contract/KeyPositions.js"
-import { indexesOf, namesAllKeys } from "../../contract/KeyPositions.js"
-import { keyAt } from "../../contract/Words.js"
-import type { Database } from "../store/Database.js"
+import { WORDS_AT_ONCE } from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import type { KeyPositions } from "../../contract/KeyPositions.ts"
+import { indexesOf, namesAllKeys } from "../../contract/KeyPositions.ts"
+import { keyAt } from "../../contract/Words.ts"
+import type { Database } from "../store/Database.ts"
 
 /** Whether anything in the store may be overdue. Takes constant time. */
 export const exist = (store: Database, nowMillis = 0): boolean =>

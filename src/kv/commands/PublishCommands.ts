@@ -5,10 +5,10 @@
  * reply from the log is 0, and the connection replaces the 0 with the number of receivers in the
  * cluster (redis/server/Request.ts). A script gets the number that its entry states.
  */
-import type { Reach } from "../store/Events.js"
-import type { DataCommand, Run } from "./DataCommand.js"
-import { entriesOf } from "./DataCommand.js"
-import * as SubscriberCounts from "./SubscriberCounts.js"
+import type { Reach } from "../store/Events.ts"
+import type { DataCommand, Run } from "./DataCommand.ts"
+import { entriesOf } from "./DataCommand.ts"
+import * as SubscriberCounts from "./SubscriberCounts.ts"
 
 const publish = (reach: Reach): Run => ([, channel, payload], context) => {
   const { index, isScripted, reply, store } = context

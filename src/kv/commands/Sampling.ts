@@ -2,12 +2,12 @@
  * The count of HRANDFIELD, SRANDMEMBER and ZRANDMEMBER, and the choice of random positions. With a
  * negative count a position may be drawn several times, otherwise at most once.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as PseudoRandom from "../../base/PseudoRandom.js"
-import type { Words } from "../../contract/Command.js"
-import { matches } from "../../contract/Words.js"
-import { SYNTAX_ERROR } from "./DataCommand.js"
-import { signedCountOf } from "./Items.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as PseudoRandom from "../../base/PseudoRandom.ts"
+import type { Words } from "../../contract/Command.ts"
+import { matches } from "../../contract/Words.ts"
+import { SYNTAX_ERROR } from "./DataCommand.ts"
+import { signedCountOf } from "./Items.ts"
 
 export const OUT_OF_RANGE = "ERR value is out of range"
 

@@ -2,18 +2,18 @@
  * The cursor, the options and the reply of SCAN and HSCAN.
  * https://redis.io/docs/latest/commands/scan
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Matcher, Pattern } from "../../base/bytes/Pattern.js"
-import * as Patterns from "../../base/bytes/Pattern.js"
-import { VISIT_BYTES } from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import type { Reply } from "../../contract/replies/Reply.js"
-import { matches } from "../../contract/Words.js"
-import type { Page, Placed } from "../values/HashOrderedMap.js"
-import { PART_LIMIT, PLACES } from "../values/HashOrderedMap.js"
-import type * as CommandCost from "./CommandCost.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Matcher, Pattern } from "../../base/bytes/Pattern.ts"
+import * as Patterns from "../../base/bytes/Pattern.ts"
+import { VISIT_BYTES } from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import type { Reply } from "../../contract/replies/Reply.ts"
+import { matches } from "../../contract/Words.ts"
+import type { Page, Placed } from "../values/HashOrderedMap.ts"
+import { PART_LIMIT, PLACES } from "../values/HashOrderedMap.ts"
+import type * as CommandCost from "./CommandCost.ts"
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "./DataCommand.ts"
 
 const COUNT = 10
 

@@ -2,13 +2,13 @@
  * The numbers of databases in requests, and SELECT. That command changes no key, but the database
  * of the requests after it: a connection, a transaction and a script each carry it out themselves.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import type { Words } from "../../contract/Command.js"
-import { DATABASES } from "../../contract/Command.js"
-import * as Levels from "../../contract/Levels.js"
-import { matches } from "../../contract/Words.js"
-import type { Database } from "../store/Database.js"
-import { entriesOf, INT_OUT_OF_RANGE, NOT_AN_INTEGER } from "./DataCommand.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import type { Words } from "../../contract/Command.ts"
+import { DATABASES } from "../../contract/Command.ts"
+import * as Levels from "../../contract/Levels.ts"
+import { matches } from "../../contract/Words.ts"
+import type { Database } from "../store/Database.ts"
+import { entriesOf, INT_OUT_OF_RANGE, NOT_AN_INTEGER } from "./DataCommand.ts"
 
 export const OUT_OF_RANGE = "ERR DB index is out of range"
 

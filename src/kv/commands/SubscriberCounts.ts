@@ -3,9 +3,9 @@
  * write what PUBLISH has returned. So the node that receives a script counts for each word that may
  * name a channel, and writes the counts into the entry (`ScriptSettings` in Command.ts).
  */
-import * as Fields from "../../base/bytes/Fields.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Words } from "../../contract/Command.js"
+import * as Fields from "../../base/bytes/Fields.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Words } from "../../contract/Command.ts"
 
 /** The subscriptions to a name as a channel, to patterns that match it, and as a shard channel. */
 export interface Subscribers {

@@ -4,8 +4,8 @@
  * `<ON | OFF>` for a choice, capitals for literal tokens. The type of an argument follows from its
  * name or from a suffix (`increment:double`). The default type is string.
  */
-import type { KeyPositions, Keys } from "../../contract/KeyPositions.js"
-import { NO_KEYS } from "../../contract/KeyPositions.js"
+import type { KeyPositions, Keys } from "../../contract/KeyPositions.ts"
+import { NO_KEYS } from "../../contract/KeyPositions.ts"
 
 export interface Argument {
   readonly name: string

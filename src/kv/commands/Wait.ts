@@ -3,12 +3,12 @@
  * nothing, it changes nothing and replies nil, as it must in a transaction or a script. The node
  * that received it runs it when there is something to find (access/waiters/Waiters.ts).
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as LongDouble from "../../base/bytes/LongDouble.js"
-import type { Words } from "../../contract/Command.js"
-import type { Key } from "../../contract/Key.js"
-import type { Database } from "../store/Database.js"
-import type { ValueType } from "../values/Value.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as LongDouble from "../../base/bytes/LongDouble.ts"
+import type { Words } from "../../contract/Command.ts"
+import type { Key } from "../../contract/Key.ts"
+import type { Database } from "../store/Database.ts"
+import type { ValueType } from "../values/Value.ts"
 
 export interface Wait {
   /** `Infinity` if the request waits for ever. */

@@ -2,9 +2,9 @@
  * Encodes applications' leases for a snapshot (store/StoreSnapshot.ts): one part for each process
  * that uses leases, then one part for each request for a lease, then the deleted tags, if any.
  */
-import * as Fields from "../../base/bytes/Fields.js"
-import { DELETED_TAGS, LEASE, PROCESS, YIELDED_CLAIM } from "../values/SnapshotKind.js"
-import type { Leases, Row } from "./Leases.js"
+import * as Fields from "../../base/bytes/Fields.ts"
+import { DELETED_TAGS, LEASE, PROCESS, YIELDED_CLAIM } from "../values/SnapshotKind.ts"
+import type { Leases, Row } from "./Leases.ts"
 
 export const encode = (row: Row): Uint8Array => {
   if (row._tag === "DeletedTags") return row.part

@@ -7,9 +7,9 @@
  *
  * The time is that of a monotonic clock: a wall clock that is set forward must not end a lease.
  */
-import * as Command from "../../contract/Command.js"
-import type { Overdue } from "../../contract/LeaseCommand.js"
-import type { Leases } from "./Leases.js"
+import * as Command from "../../contract/Command.ts"
+import type { Overdue } from "../../contract/LeaseCommand.ts"
+import type { Leases } from "./Leases.ts"
 
 interface Seen {
   readonly renewal: number

@@ -1,14 +1,14 @@
 /** The global functions of Lua 5.1, as far as Redis 7.0 has them. */
-import type { Context } from "./Context.js"
-import { ArgumentError, libraryError, LuaError } from "./Errors.js"
-import { apply, index, isSame, isText, metamethodOf, metatableOf } from "./Metamethods.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
-import type { Body } from "./Native.js"
-import { library, Native, tryCall, VALUES_LIMIT } from "./Native.js"
-import { isBlankFrom, toNumber, toText } from "./Numbers.js"
-import { Table } from "./Table.js"
-import type { Value } from "./Value.js"
-import { isTruthy, LuaFunction, Reference, typeOf } from "./Value.js"
+import type { Context } from "./Context.ts"
+import { ArgumentError, libraryError, LuaError } from "./Errors.ts"
+import { apply, index, isSame, isText, metamethodOf, metatableOf } from "./Metamethods.ts"
+import { INSTRUCTION_WORK } from "./Meter.ts"
+import type { Body } from "./Native.ts"
+import { library, Native, tryCall, VALUES_LIMIT } from "./Native.ts"
+import { isBlankFrom, toNumber, toText } from "./Numbers.ts"
+import { Table } from "./Table.ts"
+import type { Value } from "./Value.ts"
+import { isTruthy, LuaFunction, Reference, typeOf } from "./Value.ts"
 
 /** How often `xpcall` calls a handler that fails with the handler's own error. */
 const HANDLER_TRIES = 200

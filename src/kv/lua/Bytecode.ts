@@ -3,7 +3,7 @@
  * those of Lua 5.1. Bytecode is never stored or sent, but the number of instructions is the work of
  * a script, so it may change only with the feature level.
  */
-import type { Value } from "./Value.js"
+import type { Value } from "./Value.ts"
 
 /** How messages name the text of a script. */
 export const SCRIPT_CHUNK = "user_script"

@@ -2,19 +2,19 @@
  * The calls in progress of one run. They are data, not calls of JavaScript, so a run can pause at
  * any depth, and overflows at the same depth on every replica.
  */
-import type { Variable } from "./Bytecode.js"
-import { Op } from "./Bytecode.js"
-import type { Context } from "./Context.js"
-import { ArgumentError, LuaError, runtimeError } from "./Errors.js"
-import { Closure, Frame, isList } from "./Frame.js"
-import { flattened } from "./JoinedStrings.js"
-import { metamethodOf, typeError } from "./Metamethods.js"
-import type { Meter } from "./Meter.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
-import type { Call, Results, Task } from "./Native.js"
-import { Arguments, Native } from "./Native.js"
-import type { Value } from "./Value.js"
-import { LuaFunction, Reference } from "./Value.js"
+import type { Variable } from "./Bytecode.ts"
+import { Op } from "./Bytecode.ts"
+import type { Context } from "./Context.ts"
+import { ArgumentError, LuaError, runtimeError } from "./Errors.ts"
+import { Closure, Frame, isList } from "./Frame.ts"
+import { flattened } from "./JoinedStrings.ts"
+import { metamethodOf, typeError } from "./Metamethods.ts"
+import type { Meter } from "./Meter.ts"
+import { INSTRUCTION_WORK } from "./Meter.ts"
+import type { Call, Results, Task } from "./Native.ts"
+import { Arguments, Native } from "./Native.ts"
+import type { Value } from "./Value.ts"
+import { LuaFunction, Reference } from "./Value.ts"
 
 /** The deepest nesting of calls, and of those among them that libraries or metamethods make. */
 export const CALLS_LIMIT = 20_000

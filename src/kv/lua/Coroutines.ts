@@ -2,16 +2,16 @@
  * The library `coroutine` of Lua 5.1. A coroutine runs on top of the stack of whoever resumes it.
  * When it yields, its frames are taken off that stack, and wait here.
  */
-import { Resumption, StackFunction } from "./CallStack.js"
-import type { Context } from "./Context.js"
-import { ArgumentError, libraryError, LuaError } from "./Errors.js"
-import { Closure } from "./Frame.js"
-import type { Meter } from "./Meter.js"
-import type { Arguments, Body, Call, Task } from "./Native.js"
-import { library, Native } from "./Native.js"
-import { toText } from "./Numbers.js"
-import type { LuaFunction, Value } from "./Value.js"
-import { Reference } from "./Value.js"
+import { Resumption, StackFunction } from "./CallStack.ts"
+import type { Context } from "./Context.ts"
+import { ArgumentError, libraryError, LuaError } from "./Errors.ts"
+import { Closure } from "./Frame.ts"
+import type { Meter } from "./Meter.ts"
+import type { Arguments, Body, Call, Task } from "./Native.ts"
+import { library, Native } from "./Native.ts"
+import { toText } from "./Numbers.ts"
+import type { LuaFunction, Value } from "./Value.ts"
+import { Reference } from "./Value.ts"
 
 /** An estimate of the memory in V8, without frames. */
 const COROUTINE_BYTES = 256

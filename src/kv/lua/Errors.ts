@@ -2,7 +2,7 @@
  * What the interpreter and the libraries throw. None of these is an `Error`: a script may raise
  * millions of them, and a stack trace of JavaScript would cost more than all else.
  */
-import type { Value } from "./Value.js"
+import type { Value } from "./Value.ts"
 
 /** An error that `pcall` catches. */
 export class LuaError {

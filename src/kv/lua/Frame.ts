@@ -1,12 +1,12 @@
 /** The functions of a script at run time: closures, and the frames of their calls. */
-import type { Instruction, Prototype } from "./Bytecode.js"
-import { ALL } from "./Bytecode.js"
-import { runtimeError } from "./Errors.js"
-import type { Meter } from "./Meter.js"
-import { VALUES_LIMIT } from "./Native.js"
-import { Table } from "./Table.js"
-import type { Value } from "./Value.js"
-import { LuaFunction } from "./Value.js"
+import type { Instruction, Prototype } from "./Bytecode.ts"
+import { ALL } from "./Bytecode.ts"
+import { runtimeError } from "./Errors.ts"
+import type { Meter } from "./Meter.ts"
+import { VALUES_LIMIT } from "./Native.ts"
+import { Table } from "./Table.ts"
+import type { Value } from "./Value.ts"
+import { LuaFunction } from "./Value.ts"
 
 /** The most arguments or results of any call. */
 export const LIST_LIMIT = 2 * VALUES_LIMIT

@@ -2,12 +2,12 @@
  * The global variables. As in Redis 7.0 a script can neither set one nor read one that does not
  * exist. Most are shared by all runs, and the table `_G` is made only for a script that names it.
  */
-import type { Context } from "./Context.js"
-import { libraryError, LuaError } from "./Errors.js"
-import { library } from "./Native.js"
-import { toText } from "./Numbers.js"
-import { Table } from "./Table.js"
-import type { Value } from "./Value.js"
+import type { Context } from "./Context.ts"
+import { libraryError, LuaError } from "./Errors.ts"
+import { library } from "./Native.ts"
+import { toText } from "./Numbers.ts"
+import { Table } from "./Table.ts"
+import type { Value } from "./Value.ts"
 
 const missing = (name: string, level: number): LuaError =>
   new LuaError(`Script attempted to access nonexistent global variable '${name}'`, level)

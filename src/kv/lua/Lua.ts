@@ -3,21 +3,21 @@
  * depend only on the program and its input. It pauses between any two instructions, and reaches
  * nothing but the libraries that it is given.
  */
-import type { StepsTo } from "../../base/Steps.js"
-import { base } from "./BaseLibrary.js"
-import type { Prototype } from "./Bytecode.js"
-import { SCRIPT_CHUNK } from "./Bytecode.js"
-import { CallStack } from "./CallStack.js"
-import type { Context, Environment } from "./Context.js"
-import { Exhausted, LuaError } from "./Errors.js"
-import { Closure, Frame } from "./Frame.js"
-import type { Call, Task } from "./Native.js"
-import { callOf, library } from "./Native.js"
-import { execute } from "./Operations.js"
-import { Table } from "./Table.js"
-import type { Value } from "./Value.js"
+import type { StepsTo } from "../../base/Steps.ts"
+import { base } from "./BaseLibrary.ts"
+import type { Prototype } from "./Bytecode.ts"
+import { SCRIPT_CHUNK } from "./Bytecode.ts"
+import { CallStack } from "./CallStack.ts"
+import type { Context, Environment } from "./Context.ts"
+import { Exhausted, LuaError } from "./Errors.ts"
+import { Closure, Frame } from "./Frame.ts"
+import type { Call, Task } from "./Native.ts"
+import { callOf, library } from "./Native.ts"
+import { execute } from "./Operations.ts"
+import { Table } from "./Table.ts"
+import type { Value } from "./Value.ts"
 
-export { compile } from "./compiler/Compiler.js"
+export { compile } from "./compiler/Compiler.ts"
 
 export type Program = Prototype
 

@@ -2,19 +2,19 @@
  * The operations of Lua that may call a metamethod, as tasks. The interpreter handles plain values
  * by itself and leaves the rest to these. Libraries use them where C does, as in `table.sort`.
  */
-import type { Instruction, Variable } from "./Bytecode.js"
-import type { Context } from "./Context.js"
-import type { LuaError } from "./Errors.js"
-import { runtimeError } from "./Errors.js"
-import { flattened } from "./JoinedStrings.js"
-import type { Meter } from "./Meter.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
-import type { Task } from "./Native.js"
-import { call } from "./Native.js"
-import { toText } from "./Numbers.js"
-import { checkKey, Table } from "./Table.js"
-import type { Value } from "./Value.js"
-import { isTruthy, LuaFunction, typeOf } from "./Value.js"
+import type { Instruction, Variable } from "./Bytecode.ts"
+import type { Context } from "./Context.ts"
+import type { LuaError } from "./Errors.ts"
+import { runtimeError } from "./Errors.ts"
+import { flattened } from "./JoinedStrings.ts"
+import type { Meter } from "./Meter.ts"
+import { INSTRUCTION_WORK } from "./Meter.ts"
+import type { Task } from "./Native.ts"
+import { call } from "./Native.ts"
+import { toText } from "./Numbers.ts"
+import { checkKey, Table } from "./Table.ts"
+import type { Value } from "./Value.ts"
+import { isTruthy, LuaFunction, typeOf } from "./Value.ts"
 
 /** The longest chain of `__index` or `__newindex`: C's `MAXTAGLOOP`. */
 const CHAIN_LIMIT = 100

@@ -3,9 +3,9 @@
  * it is allocated and is never given back. Nothing that is counted depends on the engine, so all
  * replicas reach a count at the same instruction.
  */
-import type { Steps } from "../../base/Steps.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import { Exhausted } from "./Errors.js"
+import type { Steps } from "../../base/Steps.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import { Exhausted } from "./Errors.ts"
 
 /** The work of one instruction, and of anything else that takes some tens of nanoseconds. */
 export const INSTRUCTION_WORK = 4

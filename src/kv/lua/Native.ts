@@ -19,13 +19,13 @@
  *
  * The interpreter counts the call, its arguments and its results. The function counts the rest.
  */
-import type { Context } from "./Context.js"
-import { ArgumentError } from "./Errors.js"
-import type { Meter } from "./Meter.js"
-import { toNumber, toText } from "./Numbers.js"
-import { Table } from "./Table.js"
-import type { Value } from "./Value.js"
-import { LuaFunction, typeOf } from "./Value.js"
+import type { Context } from "./Context.ts"
+import { ArgumentError } from "./Errors.ts"
+import type { Meter } from "./Meter.ts"
+import { toNumber, toText } from "./Numbers.ts"
+import { Table } from "./Table.ts"
+import type { Value } from "./Value.ts"
+import { LuaFunction, typeOf } from "./Value.ts"
 
 /** The most arguments and results of a library function together: C's `LUAI_MAXCSTACK`. */
 export const VALUES_LIMIT = 8_000

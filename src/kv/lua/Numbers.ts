@@ -1,8 +1,8 @@
 /** Lua's conversions between numbers and strings. They count their work. */
-import * as Double from "../../base/bytes/Double.js"
-import type { Meter } from "./Meter.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
-import type { Value } from "./Value.js"
+import * as Double from "../../base/bytes/Double.ts"
+import type { Meter } from "./Meter.ts"
+import { INSTRUCTION_WORK } from "./Meter.ts"
+import type { Value } from "./Value.ts"
 
 /** Lua writes numbers as `%.14g`. */
 const PRECISION = 14

@@ -2,21 +2,21 @@
  * What each instruction does (Bytecode.ts). Plain values are handled at once. What may need a
  * metamethod is left to a task, which the call stack runs like a call.
  */
-import type { Instruction } from "./Bytecode.js"
-import { Op } from "./Bytecode.js"
-import type { CallStack } from "./CallStack.js"
-import { runtimeError } from "./Errors.js"
-import type { Frame } from "./Frame.js"
-import { Closure } from "./Frame.js"
-import { globalOf } from "./Globals.js"
-import { power } from "./library/MathLibrary.js"
-import * as Metamethods from "./Metamethods.js"
-import type { Meter } from "./Meter.js"
-import { INSTRUCTION_WORK } from "./Meter.js"
-import { toNumber } from "./Numbers.js"
-import { readonlyError, Table } from "./Table.js"
-import type { Value } from "./Value.js"
-import { isTruthy } from "./Value.js"
+import type { Instruction } from "./Bytecode.ts"
+import { Op } from "./Bytecode.ts"
+import type { CallStack } from "./CallStack.ts"
+import { runtimeError } from "./Errors.ts"
+import type { Frame } from "./Frame.ts"
+import { Closure } from "./Frame.ts"
+import { globalOf } from "./Globals.ts"
+import { power } from "./library/MathLibrary.ts"
+import * as Metamethods from "./Metamethods.ts"
+import type { Meter } from "./Meter.ts"
+import { INSTRUCTION_WORK } from "./Meter.ts"
+import { toNumber } from "./Numbers.ts"
+import { readonlyError, Table } from "./Table.ts"
+import type { Value } from "./Value.ts"
+import { isTruthy } from "./Value.ts"
 
 type Operation = (frame: Frame, instruction: Instruction, stack: CallStack) => void
 

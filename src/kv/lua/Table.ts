@@ -5,11 +5,11 @@
  * rule at the same moments, because `#` of a table with holes depends on that. Unlike there, the
  * hash part is in the order of insertion, so that `pairs` depends on no address.
  */
-import type { LuaError } from "./Errors.js"
-import { Exhausted, runtimeError } from "./Errors.js"
-import { INSTRUCTION_WORK, Meter } from "./Meter.js"
-import type { Value } from "./Value.js"
-import { Reference } from "./Value.js"
+import type { LuaError } from "./Errors.ts"
+import { Exhausted, runtimeError } from "./Errors.ts"
+import { INSTRUCTION_WORK, Meter } from "./Meter.ts"
+import type { Value } from "./Value.ts"
+import { Reference } from "./Value.ts"
 
 /** The most entries of each part. A `Map` of V8 holds twice as many. */
 export const ENTRIES_LIMIT = 2 ** 23

@@ -9,7 +9,7 @@
  * adding one, and no outdated times remain in the heap. The heap is divided into pieces, so that it
  * is never copied as a whole when it grows.
  */
-import type { Ref } from "./Pages.js"
+import type { Ref } from "./Pages.ts"
 
 export interface Records {
   /** Whether the name of the first record sorts before that of the other. */

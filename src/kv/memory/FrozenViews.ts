@@ -2,10 +2,10 @@
  * Tracks which records of keys a frozen view (`Keys.freeze`) may still show. Until the view ends or
  * has passed them, these records must not be modified, and their memory must not be reused.
  */
-import type { Key } from "../../contract/Key.js"
-import type { Index } from "./Index.js"
-import type { Ref } from "./Pages.js"
-import { RefStack } from "./RefStack.js"
+import type { Key } from "../../contract/Key.ts"
+import type { Index } from "./Index.ts"
+import type { Ref } from "./Pages.ts"
+import { RefStack } from "./RefStack.ts"
 
 /** A view releases what it has passed in 2 to this power equal slices of the places. */
 const SLICE_BITS = 6

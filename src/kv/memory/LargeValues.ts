@@ -2,7 +2,7 @@
  * Values that are too long for the records of their keys (store/KeyRecord.ts). Instead of the
  * value, the record contains the number that `add` has returned for it.
  */
-import type { Value } from "../values/Value.js"
+import type { Value } from "../values/Value.ts"
 
 export interface Kept {
   readonly value: Value

@@ -3,8 +3,8 @@
  * reply, so nodes may have different layouts. Tests and the simulator use small pages and tables,
  * which fill up quickly.
  */
-import type { Shape } from "../values/Tree.js"
-import { standardShape } from "../values/Tree.js"
+import type { Shape } from "../values/Tree.ts"
+import { standardShape } from "../values/Tree.ts"
 
 export interface Layout {
   /**

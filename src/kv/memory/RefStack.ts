@@ -3,7 +3,7 @@
  * may contain millions of references, and never copies them when it grows. A JavaScript array would
  * be copied each time it is full, which takes tens of milliseconds for an array of that length.
  */
-import type { Ref } from "./Pages.js"
+import type { Ref } from "./Pages.ts"
 
 /**
  * Number of refs in the first block. Each further block is twice as long as the previous one, up to

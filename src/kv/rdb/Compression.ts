@@ -2,10 +2,10 @@
  * Compresses the strings of a payload with LZF, which Input.ts reads. A script can see the bytes,
  * so they may change only with the feature level.
  */
-import type { Steps, StepsTo } from "../../base/Steps.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import { Encoding, Length } from "./Format.js"
-import { Output } from "./Output.js"
+import type { Steps, StepsTo } from "../../base/Steps.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import { Encoding, Length } from "./Format.ts"
+import { Output } from "./Output.ts"
 
 /** As in Redis, a string of up to this length is not compressed. */
 const SHORT_BYTES = 20

@@ -3,12 +3,12 @@
  * string: listpacks, and the older ziplists, zipmaps and intsets. Each is a series of strings and
  * integers. What serves only to walk it backwards is skipped.
  */
-import * as FixedIntegers from "../../base/bytes/FixedIntegers.js"
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import { Listpack, LISTPACK_HEADER_BYTES, LISTPACK_MANY } from "./Format.js"
-import type { Input } from "./Input.js"
-import { signedAt } from "./Input.js"
+import * as FixedIntegers from "../../base/bytes/FixedIntegers.ts"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import { Listpack, LISTPACK_HEADER_BYTES, LISTPACK_MANY } from "./Format.ts"
+import type { Input } from "./Input.ts"
+import { signedAt } from "./Input.ts"
 
 type Element = Uint8Array | number | bigint
 

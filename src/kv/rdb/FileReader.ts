@@ -10,16 +10,16 @@
  * Both methods throw an `RdbError` for a bad file. The checksum is at the end, so the events before
  * an error may be wrong, too.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { TypeName } from "../types/Types.js"
-import { skipKeyMetadata, skipModule } from "./Foreign.js"
-import { CHECKSUM_BYTES, HEADER_BYTES, MAGIC, Opcode, VALKEY_MAGIC, Version } from "./Format.js"
-import type { Reading } from "./Input.js"
-import { Input, signedAt } from "./Input.js"
-import type { Part } from "./Parts.js"
-import { readerOf } from "./ValueReader.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { TypeName } from "../types/Types.ts"
+import { skipKeyMetadata, skipModule } from "./Foreign.ts"
+import { CHECKSUM_BYTES, HEADER_BYTES, MAGIC, Opcode, VALKEY_MAGIC, Version } from "./Format.ts"
+import type { Reading } from "./Input.ts"
+import { Input, signedAt } from "./Input.ts"
+import type { Part } from "./Parts.ts"
+import { readerOf } from "./ValueReader.ts"
 
-export { RdbError } from "./Input.js"
+export { RdbError } from "./Input.ts"
 
 /**
  * A key is `Key`, the parts of its value, and `KeyEnd`. Keys and fields that have expired are

@@ -4,21 +4,21 @@
  * the groups, which RDB has in another order. The count of a collection precedes its items but is
  * known only after them, so it is written as a patch.
  */
-import * as Fields from "../../base/bytes/Fields.js"
-import * as FixedIntegers from "../../base/bytes/FixedIntegers.js"
-import { finish } from "../../base/Steps.js"
-import type { KeyPart } from "../store/StoreSnapshot.js"
-import { keyIn } from "../store/StoreSnapshot.js"
-import { NEVER } from "../types/hash/FieldValue.js"
-import * as HashParts from "../types/hash/HashParts.js"
-import { Stream } from "../types/stream/Stream.js"
-import { isString } from "../types/Types.js"
-import { DATABASE, LEASE, LIBRARY } from "../values/SnapshotKind.js"
-import type { Collection, CollectionType } from "../values/Value.js"
-import { HEADER_BYTES, MAGIC, Opcode, Type, Version } from "./Format.js"
-import { Output, wideLength } from "./Output.js"
-import * as StreamWriter from "./StreamWriter.js"
-import * as ValueWriter from "./ValueWriter.js"
+import * as Fields from "../../base/bytes/Fields.ts"
+import * as FixedIntegers from "../../base/bytes/FixedIntegers.ts"
+import { finish } from "../../base/Steps.ts"
+import type { KeyPart } from "../store/StoreSnapshot.ts"
+import { keyIn } from "../store/StoreSnapshot.ts"
+import { NEVER } from "../types/hash/FieldValue.ts"
+import * as HashParts from "../types/hash/HashParts.ts"
+import { Stream } from "../types/stream/Stream.ts"
+import { isString } from "../types/Types.ts"
+import { DATABASE, LEASE, LIBRARY } from "../values/SnapshotKind.ts"
+import type { Collection, CollectionType } from "../values/Value.ts"
+import { HEADER_BYTES, MAGIC, Opcode, Type, Version } from "./Format.ts"
+import { Output, wideLength } from "./Output.ts"
+import * as StreamWriter from "./StreamWriter.ts"
+import * as ValueWriter from "./ValueWriter.ts"
 
 /** Bytes that belong at this offset of the file. */
 export interface Patch {

@@ -1,10 +1,10 @@
 /** The end of a payload (Format.ts): the version of its format, and the checksum. */
-import type { StepsTo } from "../../base/Steps.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import { Crc64 } from "./Crc64.js"
-import { CHECKSUM_BYTES, VERSION_BYTES } from "./Format.js"
-import type { Output } from "./Output.js"
-import { isKnownVersion } from "./ValueReader.js"
+import type { StepsTo } from "../../base/Steps.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import { Crc64 } from "./Crc64.ts"
+import { CHECKSUM_BYTES, VERSION_BYTES } from "./Format.ts"
+import type { Output } from "./Output.ts"
+import { isKnownVersion } from "./ValueReader.ts"
 
 export const BYTES = VERSION_BYTES + CHECKSUM_BYTES
 

@@ -2,8 +2,8 @@
  * Skips data in RDB that raftcache has no type for: that of modules, and the arrays of Redis 8.8.
  * Each function returns a description for the user.
  */
-import { ModuleOpcode } from "./Format.js"
-import type { Input, Reading } from "./Input.js"
+import { ModuleOpcode } from "./Format.ts"
+import type { Input, Reading } from "./Input.ts"
 
 const NAME_CHARACTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 

@@ -2,10 +2,10 @@
  * The bytes of a file or a payload in RDB (Format.ts), which arrive in chunks, and the numbers and
  * strings in them. Its methods are generators, so that a reader can wait for a chunk anywhere.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import { Crc64 } from "./Crc64.js"
-import { Encoding, Length } from "./Format.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import { Crc64 } from "./Crc64.ts"
+import { Encoding, Length } from "./Format.ts"
 
 /** A pause, which is `undefined`, waits for a chunk (`Input.isWaiting`) or divides long work. */
 export type Reading<A, Yielded = never> = Generator<Yielded | undefined, A, undefined>

@@ -1,7 +1,7 @@
 /** Builds listpacks (Format.ts): the nodes of streams and of lists. */
-import { Listpack, LISTPACK_HEADER_BYTES, LISTPACK_MANY } from "./Format.js"
-import { viewOf } from "./Input.js"
-import { Output } from "./Output.js"
+import { Listpack, LISTPACK_HEADER_BYTES, LISTPACK_MANY } from "./Format.ts"
+import { viewOf } from "./Input.ts"
+import { Output } from "./Output.ts"
 
 /** Redis gives an element of this length or more one more byte for its length at its end. */
 const BACK_LENGTH_LIMITS = [2 ** 7, 2 ** 14 - 1, 2 ** 21 - 1, 2 ** 28 - 1]

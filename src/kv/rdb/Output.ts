@@ -1,6 +1,6 @@
 /** Collects bytes in the basic encodings of RDB (Format.ts). */
-import { ByteBuilder } from "../../base/bytes/ByteBuilder.js"
-import { Length } from "./Format.js"
+import { ByteBuilder } from "../../base/bytes/ByteBuilder.ts"
+import { Length } from "./Format.ts"
 
 const scratch = new Uint8Array(8)
 const view = new DataView(scratch.buffer)

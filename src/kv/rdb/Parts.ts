@@ -2,12 +2,12 @@
  * The parts in which a value is read from RDB (ValueReader.ts). They are the same for all encodings
  * of a type. Bytes may be views of the input, so copy what you keep.
  */
-import { STEP_BYTES } from "../../base/Steps.js"
-import { VALUE_LIMIT_BYTES } from "../../contract/Command.js"
-import type { Consumer, Pending, Progress } from "../types/stream/Group.js"
-import type { History } from "../types/stream/Stream.js"
-import type { Id } from "../types/stream/StreamId.js"
-import type { Input, Reading } from "./Input.js"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import { VALUE_LIMIT_BYTES } from "../../contract/Command.ts"
+import type { Consumer, Pending, Progress } from "../types/stream/Group.ts"
+import type { History } from "../types/stream/Stream.ts"
+import type { Id } from "../types/stream/StreamId.ts"
+import type { Input, Reading } from "./Input.ts"
 
 export type Scored = readonly [member: Uint8Array, score: number]
 

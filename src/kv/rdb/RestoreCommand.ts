@@ -3,15 +3,15 @@
  * so an error changes nothing. Every replica reads the payload, so which payloads are accepted may
  * change only with the feature level (docs/adr/0038-rdb.md).
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import type { Steps, StepsTo } from "../../base/Steps.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import * as Levels from "../../contract/Levels.js"
-import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
-import { keyAt, matches } from "../../contract/Words.js"
-import type { CommandCost } from "../commands/CommandCost.js"
-import type { Context, DataCommand } from "../commands/DataCommand.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import type { Steps, StepsTo } from "../../base/Steps.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import * as Levels from "../../contract/Levels.ts"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.ts"
+import { keyAt, matches } from "../../contract/Words.ts"
+import type { CommandCost } from "../commands/CommandCost.ts"
+import type { Context, DataCommand } from "../commands/DataCommand.ts"
 import {
   access,
   entriesOf,
@@ -20,20 +20,20 @@ import {
   ofLimit,
   OVERWRITES,
   SYNTAX_ERROR
-} from "../commands/DataCommand.js"
-import * as ExpiryOptions from "../commands/ExpiryOptions.js"
-import * as LargeWrites from "../commands/LargeWrites.js"
-import type { KeyRecord } from "../store/KeyRecord.js"
-import * as Usage from "../store/Usage.js"
-import { Hash } from "../types/hash/Hash.js"
-import type { Value } from "../values/Value.js"
-import * as Footer from "./Footer.js"
-import { Version } from "./Format.js"
-import type { Reading } from "./Input.js"
-import { Input, RdbError } from "./Input.js"
-import type { Part } from "./Parts.js"
-import { ValueBuilder } from "./ValueBuilder.js"
-import { readerOf } from "./ValueReader.js"
+} from "../commands/DataCommand.ts"
+import * as ExpiryOptions from "../commands/ExpiryOptions.ts"
+import * as LargeWrites from "../commands/LargeWrites.ts"
+import type { KeyRecord } from "../store/KeyRecord.ts"
+import * as Usage from "../store/Usage.ts"
+import { Hash } from "../types/hash/Hash.ts"
+import type { Value } from "../values/Value.ts"
+import * as Footer from "./Footer.ts"
+import { Version } from "./Format.ts"
+import type { Reading } from "./Input.ts"
+import { Input, RdbError } from "./Input.ts"
+import type { Part } from "./Parts.ts"
+import { ValueBuilder } from "./ValueBuilder.ts"
+import { readerOf } from "./ValueReader.ts"
 
 /**
  * Maximum work for one payload (`Input.workBytes`). Compression and the shared fields of a stream

@@ -2,19 +2,19 @@
  * Reads a stream from RDB: its entries, which are in listpacks, and its consumer groups. It checks
  * the order of the ids, and that each pending entry has one consumer.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../../contract/Command.js"
-import type { Pending } from "../types/stream/Group.js"
-import { UNKNOWN } from "../types/stream/Group.js"
-import type { Id } from "../types/stream/StreamId.js"
-import * as StreamId from "../types/stream/StreamId.js"
-import { NAME_LIMIT_BYTES } from "../types/stream/Tuples.js"
-import { Elements } from "./Elements.js"
-import { EntryFlag, Type } from "./Format.js"
-import type { Input, Reading } from "./Input.js"
-import { viewOf } from "./Input.js"
-import type { Part } from "./Parts.js"
-import { Batches, measure } from "./Parts.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import * as Command from "../../contract/Command.ts"
+import type { Pending } from "../types/stream/Group.ts"
+import { UNKNOWN } from "../types/stream/Group.ts"
+import type { Id } from "../types/stream/StreamId.ts"
+import * as StreamId from "../types/stream/StreamId.ts"
+import { NAME_LIMIT_BYTES } from "../types/stream/Tuples.ts"
+import { Elements } from "./Elements.ts"
+import { EntryFlag, Type } from "./Format.ts"
+import type { Input, Reading } from "./Input.ts"
+import { viewOf } from "./Input.ts"
+import type { Part } from "./Parts.ts"
+import { Batches, measure } from "./Parts.ts"
 
 const ID_BYTES = 16
 

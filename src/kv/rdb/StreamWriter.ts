@@ -3,15 +3,15 @@
  * the entries, and then its counters and groups. A node is the id of its first entry and a
  * listpack, which Redis keeps in memory as it is.
  */
-import * as Steps from "../../base/Steps.js"
-import { equals } from "../commands/DataCommand.js"
-import type { Group } from "../types/stream/Group.js"
-import type { Entry, Stream } from "../types/stream/Stream.js"
-import type { Id } from "../types/stream/StreamId.js"
-import * as StreamId from "../types/stream/StreamId.js"
-import { EntryFlag } from "./Format.js"
-import { ListpackBuilder } from "./ListpackBuilder.js"
-import type { Output } from "./Output.js"
+import * as Steps from "../../base/Steps.ts"
+import { equals } from "../commands/DataCommand.ts"
+import type { Group } from "../types/stream/Group.ts"
+import type { Entry, Stream } from "../types/stream/Stream.ts"
+import type { Id } from "../types/stream/StreamId.ts"
+import * as StreamId from "../types/stream/StreamId.ts"
+import { EntryFlag } from "./Format.ts"
+import { ListpackBuilder } from "./ListpackBuilder.ts"
+import type { Output } from "./Output.ts"
 
 /** Redis's default for `stream-node-max-entries`. */
 const NODE_ENTRIES = 100

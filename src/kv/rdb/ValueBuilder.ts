@@ -2,17 +2,17 @@
  * Builds a value of the store from the parts that a reader yields (Parts.ts). It checks what a
  * reader cannot, because that keeps no items: that none is there twice.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Context } from "../commands/DataCommand.js"
-import { hashes } from "../types/hash/Hashes.js"
-import { lists } from "../types/list/Lists.js"
-import { sets } from "../types/set/Sets.js"
-import type { Group } from "../types/stream/Group.js"
-import { streams } from "../types/stream/Stream.js"
-import { sortedSets } from "../types/zset/SortedSet.js"
-import type { Collection, CollectionType, Value } from "../values/Value.js"
-import type { Input } from "./Input.js"
-import type { Field, Part } from "./Parts.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Context } from "../commands/DataCommand.ts"
+import { hashes } from "../types/hash/Hashes.ts"
+import { lists } from "../types/list/Lists.ts"
+import { sets } from "../types/set/Sets.ts"
+import type { Group } from "../types/stream/Group.ts"
+import { streams } from "../types/stream/Stream.ts"
+import { sortedSets } from "../types/zset/SortedSet.ts"
+import type { Collection, CollectionType, Value } from "../values/Value.ts"
+import type { Input } from "./Input.ts"
+import type { Field, Part } from "./Parts.ts"
 
 /** The latest time at which HPEXPIREAT lets a field expire. Valkey allows later ones. */
 const FIELD_MILLIS_LIMIT = 2 ** 46 - 1

@@ -2,18 +2,18 @@
  * Reads one value from RDB, in any encoding of Redis up to 8.8 and of Valkey up to 9.1, and yields
  * it in parts (Parts.ts). It keeps no items, so it does not notice duplicates among them.
  */
-import * as Double from "../../base/bytes/Double.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { TypeName } from "../types/Types.js"
-import type { Packing } from "./Elements.js"
-import { Elements } from "./Elements.js"
-import { readModuleName, skipArray, skipModule } from "./Foreign.js"
-import { Container, Type, Version } from "./Format.js"
-import type { Input, Reading } from "./Input.js"
-import { viewOf } from "./Input.js"
-import type { Field, Items, Part, Scored } from "./Parts.js"
-import { Batches, measure } from "./Parts.js"
-import { readStream } from "./StreamReader.js"
+import * as Double from "../../base/bytes/Double.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { TypeName } from "../types/Types.ts"
+import type { Packing } from "./Elements.ts"
+import { Elements } from "./Elements.ts"
+import { readModuleName, skipArray, skipModule } from "./Foreign.ts"
+import { Container, Type, Version } from "./Format.ts"
+import type { Input, Reading } from "./Input.ts"
+import { viewOf } from "./Input.ts"
+import type { Field, Items, Part, Scored } from "./Parts.ts"
+import { Batches, measure } from "./Parts.ts"
+import { readStream } from "./StreamReader.ts"
 
 export interface ValueReader {
   /** Undefined if raftcache has no such type. Then `read` yields no part, and refuses the value. */

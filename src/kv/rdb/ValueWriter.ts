@@ -3,21 +3,21 @@
  * The plain types are used, which all versions of Redis read, and convert to the encodings that
  * they prefer.
  */
-import * as Steps from "../../base/Steps.js"
-import { each } from "../commands/Items.js"
-import { NEVER } from "../types/hash/FieldValue.js"
-import { Hash } from "../types/hash/Hash.js"
-import { List } from "../types/list/Lists.js"
-import { Stream } from "../types/stream/Stream.js"
-import { isString } from "../types/Types.js"
-import { memberIn, scoreIn, SortedSet } from "../types/zset/SortedSet.js"
-import type { MemberSet } from "../values/Members.js"
-import type { Collection, Value } from "../values/Value.js"
-import { CompressingOutput } from "./Compression.js"
-import { Container, Type, Version } from "./Format.js"
-import { ListpackBuilder } from "./ListpackBuilder.js"
-import type { Output } from "./Output.js"
-import * as StreamWriter from "./StreamWriter.js"
+import * as Steps from "../../base/Steps.ts"
+import { each } from "../commands/Items.ts"
+import { NEVER } from "../types/hash/FieldValue.ts"
+import { Hash } from "../types/hash/Hash.ts"
+import { List } from "../types/list/Lists.ts"
+import { Stream } from "../types/stream/Stream.ts"
+import { isString } from "../types/Types.ts"
+import { memberIn, scoreIn, SortedSet } from "../types/zset/SortedSet.ts"
+import type { MemberSet } from "../values/Members.ts"
+import type { Collection, Value } from "../values/Value.ts"
+import { CompressingOutput } from "./Compression.ts"
+import { Container, Type, Version } from "./Format.ts"
+import { ListpackBuilder } from "./ListpackBuilder.ts"
+import type { Output } from "./Output.ts"
+import * as StreamWriter from "./StreamWriter.ts"
 
 /** A collection as Redis 7.0 can hold it: a hash has no TTLs of fields. */
 export interface Items {

@@ -1,13 +1,13 @@
 /** The payload of FUNCTION DUMP and RESTORE: the texts of libraries, as records of RDB. */
-import type { StepsTo } from "../../base/Steps.js"
-import * as Steps from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import * as Footer from "../rdb/Footer.js"
-import { Opcode, Version } from "../rdb/Format.js"
-import { Input, RdbError } from "../rdb/Input.js"
-import { Output } from "../rdb/Output.js"
-import type { Library } from "../store/LibraryTable.js"
-import { FULL, LIMIT_BYTES, OVERHEAD_BYTES } from "../store/LibraryTable.js"
+import type { StepsTo } from "../../base/Steps.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import * as Footer from "../rdb/Footer.ts"
+import { Opcode, Version } from "../rdb/Format.ts"
+import { Input, RdbError } from "../rdb/Input.ts"
+import { Output } from "../rdb/Output.ts"
+import type { Library } from "../store/LibraryTable.ts"
+import { FULL, LIMIT_BYTES, OVERHEAD_BYTES } from "../store/LibraryTable.ts"
 
 export function* write(libraries: ReadonlyArray<Library>): StepsTo<Uint8Array> {
   const output = new Output()

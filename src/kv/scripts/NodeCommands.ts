@@ -2,15 +2,15 @@
  * The commands that a node answers by itself for a client, and that scripts may call. These forms
  * give the same reply on every replica.
  */
-import { over } from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import * as Levels from "../../contract/Levels.js"
-import { matches, wrongArity } from "../../contract/Words.js"
-import type { DataCommand, Run } from "../commands/DataCommand.js"
-import { entriesOf } from "../commands/DataCommand.js"
-import { SELECT } from "../commands/Selection.js"
-import * as SubscriberCounts from "../commands/SubscriberCounts.js"
-import type { Reach } from "../store/Events.js"
+import { over } from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import * as Levels from "../../contract/Levels.ts"
+import { matches, wrongArity } from "../../contract/Words.ts"
+import type { DataCommand, Run } from "../commands/DataCommand.ts"
+import { entriesOf } from "../commands/DataCommand.ts"
+import { SELECT } from "../commands/Selection.ts"
+import * as SubscriberCounts from "../commands/SubscriberCounts.ts"
+import type { Reach } from "../store/Events.ts"
 
 const time: Run = (_, { reply, store: { timeMillis } }) => {
   reply.array(2)

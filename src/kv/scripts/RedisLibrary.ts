@@ -2,17 +2,17 @@
  * The table `redis` of a script, with the errors of Redis 7.0:
  * https://redis.io/docs/latest/develop/programmability/lua-api/#redis_object.
  */
-import { Sha1 } from "../../base/bytes/Sha1.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import { LuaError } from "../lua/Errors.js"
-import { flattened } from "../lua/JoinedStrings.js"
-import type { Meter } from "../lua/Meter.js"
-import type { Body } from "../lua/Native.js"
-import { library } from "../lua/Native.js"
-import { toNumber, toText } from "../lua/Numbers.js"
-import { Table } from "../lua/Table.js"
-import type { Caller } from "./Caller.js"
-import { trimmed } from "./ValueToReply.js"
+import { Sha1 } from "../../base/bytes/Sha1.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import { LuaError } from "../lua/Errors.ts"
+import { flattened } from "../lua/JoinedStrings.ts"
+import type { Meter } from "../lua/Meter.ts"
+import type { Body } from "../lua/Native.ts"
+import { library } from "../lua/Native.ts"
+import { toNumber, toText } from "../lua/Numbers.ts"
+import { Table } from "../lua/Table.ts"
+import type { Caller } from "./Caller.ts"
+import { trimmed } from "./ValueToReply.ts"
 
 /** The key by which a run gets its caller (`Context.provide`). */
 export const callerOf = (): Caller => {

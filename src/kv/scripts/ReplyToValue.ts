@@ -5,14 +5,14 @@
  * No method of `Reply` may throw, because a write that ended halfway would leave a broken value. So
  * once the limit of work is reached, the rest of the reply is dropped, and `take` throws.
  */
-import * as Double from "../../base/bytes/Double.js"
-import type { Integer } from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Reply } from "../../contract/replies/Reply.js"
-import { Exhausted } from "../lua/Errors.js"
-import type { Meter } from "../lua/Meter.js"
-import { Table } from "../lua/Table.js"
-import type { Value } from "../lua/Value.js"
+import * as Double from "../../base/bytes/Double.ts"
+import type { Integer } from "../../base/bytes/Integer.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Reply } from "../../contract/replies/Reply.ts"
+import { Exhausted } from "../lua/Errors.ts"
+import type { Meter } from "../lua/Meter.ts"
+import { Table } from "../lua/Table.ts"
+import type { Value } from "../lua/Value.ts"
 
 /** Estimated memory of an item besides its bytes and its place in a table. */
 const ITEM_BYTES = 16

@@ -2,11 +2,11 @@
  * Compiles the text of a script, whose first line may declare flags:
  * https://redis.io/docs/latest/develop/programmability/eval-intro/#eval-flags.
  */
-import { COMPILED_BYTES } from "../commands/ScriptBudget.js"
-import { LuaError } from "../lua/Errors.js"
-import * as Lua from "../lua/Lua.js"
-import type { Database, Shared } from "../store/Database.js"
-import { sizeOf } from "../store/ScriptTable.js"
+import { COMPILED_BYTES } from "../commands/ScriptBudget.ts"
+import { LuaError } from "../lua/Errors.ts"
+import * as Lua from "../lua/Lua.ts"
+import type { Database, Shared } from "../store/Database.ts"
+import { sizeOf } from "../store/ScriptTable.ts"
 
 export interface Script {
   readonly program: Lua.Program

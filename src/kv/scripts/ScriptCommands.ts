@@ -3,22 +3,22 @@
  * https://redis.io/docs/latest/commands/eval. None is a `Read`, because even a script that only
  * reads may change that table. One that changes nothing is answered by a dry run (kv/DryRun.ts).
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Steps from "../../base/Steps.js"
-import type { Words } from "../../contract/Command.js"
-import * as Levels from "../../contract/Levels.js"
-import { matches } from "../../contract/Words.js"
-import { little } from "../commands/CommandCost.js"
-import type { DataCommand, Run } from "../commands/DataCommand.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { Words } from "../../contract/Command.ts"
+import * as Levels from "../../contract/Levels.ts"
+import { matches } from "../../contract/Words.ts"
+import { little } from "../commands/CommandCost.ts"
+import type { DataCommand, Run } from "../commands/DataCommand.ts"
 import {
   entriesOf,
   NOT_AN_INTEGER,
   READS_AND_CHANGES,
   READS_VALUE
-} from "../commands/DataCommand.js"
-import type { Find } from "./Caller.js"
-import type { Input } from "./Evaluation.js"
-import { evaluate, load, NO_SCRIPT, textOf } from "./Evaluation.js"
+} from "../commands/DataCommand.ts"
+import type { Find } from "./Caller.ts"
+import type { Input } from "./Evaluation.ts"
+import { evaluate, load, NO_SCRIPT, textOf } from "./Evaluation.ts"
 
 const SHA_BYTES = 40
 const KEYS_AT = 3

@@ -3,14 +3,14 @@
  * (Trial.ts). Whether that happens depends on its count alone. Where this replica stops it, and
  * whether it has the memory, depends on the replica, so none of that may show in the result.
  */
-import type { StepsTo } from "../../base/Steps.js"
-import * as Levels from "../../contract/Levels.js"
-import type { Context } from "../commands/DataCommand.js"
-import type { Meter } from "../lua/Meter.js"
-import { ceilingOf } from "../store/Eviction.js"
-import type { Undo } from "../store/Undo.js"
-import type { MemoryGuard, Outcome, Subject } from "./Trial.js"
-import { Trial } from "./Trial.js"
+import type { StepsTo } from "../../base/Steps.ts"
+import * as Levels from "../../contract/Levels.ts"
+import type { Context } from "../commands/DataCommand.ts"
+import type { Meter } from "../lua/Meter.ts"
+import { ceilingOf } from "../store/Eviction.ts"
+import type { Undo } from "../store/Undo.ts"
+import type { MemoryGuard, Outcome, Subject } from "./Trial.ts"
+import { Trial } from "./Trial.ts"
 
 export type Stop = Exclude<Outcome, "Keep">
 

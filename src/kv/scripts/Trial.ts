@@ -4,11 +4,11 @@
  * nothing, so replicas need not stop it at the same instruction. They only have to agree on its
  * verdict, which is the first entry after the script that concerns it.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Once } from "../../contract/ClientCommand.js"
-import type { Ruling } from "../../contract/Command.js"
-import * as Command from "../../contract/Command.js"
-import type { ClientTable } from "../clients/ClientTable.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Once } from "../../contract/ClientCommand.ts"
+import type { Ruling } from "../../contract/Command.ts"
+import * as Command from "../../contract/Command.ts"
+import type { ClientTable } from "../clients/ClientTable.ts"
 
 export const DEFAULT_TIME_LIMIT_MILLIS = 60_000
 

@@ -5,15 +5,15 @@
  * Tables can share their items or contain themselves, so a small value can stand for any amount of
  * reply. It is flattened and paid for first, and written only if it is within the limits.
  */
-import * as Double from "../../base/bytes/Double.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Steps } from "../../base/Steps.js"
-import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
-import type { Reply } from "../../contract/replies/Reply.js"
-import { LuaError } from "../lua/Errors.js"
-import type { Meter } from "../lua/Meter.js"
-import { Table } from "../lua/Table.js"
-import type { Value } from "../lua/Value.js"
+import * as Double from "../../base/bytes/Double.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Steps } from "../../base/Steps.ts"
+import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.ts"
+import type { Reply } from "../../contract/replies/Reply.ts"
+import { LuaError } from "../lua/Errors.ts"
+import type { Meter } from "../lua/Meter.ts"
+import { Table } from "../lua/Table.ts"
+import type { Value } from "../lua/Value.ts"
 
 /** Maximum depth of the tables in a reply. */
 export const DEPTH_LIMIT = 100

@@ -3,15 +3,15 @@
  * those of Redis 7.0. The result is made twice, first to add up its length, so that a result that
  * is too long is refused before any of it is held in memory.
  */
-import type { Steps, StepsTo } from "../../base/Steps.js"
-import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
-import type { Key } from "../../contract/Key.js"
-import * as Levels from "../../contract/Levels.js"
-import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
-import { tooLong } from "../../contract/replies/Reply.js"
-import { keyAt } from "../../contract/Words.js"
-import type { CommandCost } from "../commands/CommandCost.js"
-import type { Context, DataCommand, Run } from "../commands/DataCommand.js"
+import type { Steps, StepsTo } from "../../base/Steps.ts"
+import { STEP_BYTES, VISIT_BYTES } from "../../base/Steps.ts"
+import type { Key } from "../../contract/Key.ts"
+import * as Levels from "../../contract/Levels.ts"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.ts"
+import { tooLong } from "../../contract/replies/Reply.ts"
+import { keyAt } from "../../contract/Words.ts"
+import type { CommandCost } from "../commands/CommandCost.ts"
+import type { Context, DataCommand, Run } from "../commands/DataCommand.ts"
 import {
   bulkOrNil,
   entriesOf,
@@ -21,16 +21,16 @@ import {
   OVERWRITES,
   READS_VALUE,
   WRONG_TYPE
-} from "../commands/DataCommand.js"
-import { onFrozen } from "../commands/FrozenSteps.js"
-import * as Growth from "../commands/Growth.js"
-import type * as LargeWrites from "../commands/LargeWrites.js"
-import { lists } from "../types/list/Lists.js"
-import { MemberSet } from "../values/Members.js"
-import type { Sequence } from "./SortOrder.js"
-import { SEARCH_BYTES, sequenceOf, sort } from "./SortOrder.js"
-import type { Find, Request } from "./SortRequest.js"
-import { parse, peek, valueFor } from "./SortRequest.js"
+} from "../commands/DataCommand.ts"
+import { onFrozen } from "../commands/FrozenSteps.ts"
+import * as Growth from "../commands/Growth.ts"
+import type * as LargeWrites from "../commands/LargeWrites.ts"
+import { lists } from "../types/list/Lists.ts"
+import { MemberSet } from "../values/Members.ts"
+import type { Sequence } from "./SortOrder.ts"
+import { SEARCH_BYTES, sequenceOf, sort } from "./SortOrder.ts"
+import type { Find, Request } from "./SortRequest.ts"
+import { parse, peek, valueFor } from "./SortRequest.ts"
 
 /**
  * Bytes that are added to the length of each value, so that a result has a limited number of empty

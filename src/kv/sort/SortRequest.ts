@@ -1,14 +1,14 @@
 /** The options of SORT and SORT_RO, and the values that their patterns refer to. */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Words } from "../../contract/Command.js"
-import type { Key } from "../../contract/Key.js"
-import { keyAt, matches } from "../../contract/Words.js"
-import type { Context } from "../commands/DataCommand.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../commands/DataCommand.js"
-import type { KeyRecord } from "../store/KeyRecord.js"
-import { Hash } from "../types/hash/Hash.js"
-import { strings } from "../types/string/Strings.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Words } from "../../contract/Command.ts"
+import type { Key } from "../../contract/Key.ts"
+import { keyAt, matches } from "../../contract/Words.ts"
+import type { Context } from "../commands/DataCommand.ts"
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../commands/DataCommand.ts"
+import type { KeyRecord } from "../store/KeyRecord.ts"
+import { Hash } from "../types/hash/Hash.ts"
+import { strings } from "../types/string/Strings.ts"
 
 /** `prefix*suffix` names a string for each element, and `prefix*suffix->field` a hash field. */
 interface Reference {

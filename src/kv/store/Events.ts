@@ -5,9 +5,9 @@
  * so every replica reports the same events in the same order. The only exception is the event for a
  * read that finds no key: the node that serves the read reports it, but other nodes may not.
  */
-import type { Key } from "../../contract/Key.js"
-import type { OnChange } from "../leases/Leases.js"
-import type { TypeName } from "../types/Types.js"
+import type { Key } from "../../contract/Key.ts"
+import type { OnChange } from "../leases/Leases.ts"
+import type { TypeName } from "../types/Types.ts"
 
 /**
  * Classes of events that a subscriber can select: the type of the value, or what happened to the

@@ -4,12 +4,12 @@
  * on every node. Whenever this clock advances, a limited number of expired keys and fields is
  * removed. The others remain in memory until later, but commands do not see them.
  */
-import type { Key } from "../../contract/Key.js"
-import type { Batches } from "../Limits.js"
-import type { Value } from "../values/Value.js"
-import type { Class } from "./Events.js"
-import type { KeyRecord } from "./KeyRecord.js"
-import type { Keys } from "./Keys.js"
+import type { Key } from "../../contract/Key.ts"
+import type { Batches } from "../Limits.ts"
+import type { Value } from "../values/Value.ts"
+import type { Class } from "./Events.ts"
+import type { KeyRecord } from "./KeyRecord.ts"
+import type { Keys } from "./Keys.ts"
 
 /**
  * Each time the log's clock advances, at most this many expired keys and this many expired hash

@@ -2,9 +2,9 @@
  * The libraries of FUNCTION LOAD, and the functions that they have registered. The table is
  * replicated. It holds no value of Lua: each call makes those anew (scripts/Library.ts).
  */
-import * as Fields from "../../base/bytes/Fields.js"
-import { sha1 } from "../../base/bytes/Sha1.js"
-import { LIBRARY } from "../values/SnapshotKind.js"
+import * as Fields from "../../base/bytes/Fields.ts"
+import { sha1 } from "../../base/bytes/Sha1.ts"
+import { LIBRARY } from "../values/SnapshotKind.ts"
 
 /** Maximum size of all libraries (`sizeOf`). Their dump fits into one argument of a request. */
 export const LIMIT_BYTES = 4 * 1024 * 1024

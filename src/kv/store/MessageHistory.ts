@@ -2,8 +2,8 @@
  * The latest messages of PUBLISH, so that a subscription can go on through another node. They are
  * not part of the replicated state: a node has those of the entries that it has applied itself.
  */
-import * as MemoryShares from "../../base/MemoryShares.js"
-import type { Message } from "./Events.js"
+import * as MemoryShares from "../../base/MemoryShares.ts"
+import type { Message } from "./Events.ts"
 
 /** About what a message takes in V8 besides its channel and its payload. */
 export const OVERHEAD_BYTES = 400

@@ -1,8 +1,8 @@
 /** Sums up the keys by prefix, for `raftcache keys`. This counts as no use of a key. */
-import type { Key } from "../../contract/Key.js"
-import { PLACES } from "../values/HashOrderedMap.js"
-import * as Eviction from "./Eviction.js"
-import type { Store } from "./Store.js"
+import type { Key } from "../../contract/Key.ts"
+import { PLACES } from "../values/HashOrderedMap.ts"
+import * as Eviction from "./Eviction.ts"
+import type { Store } from "./Store.ts"
 
 const KEYS_PER_PAGE = 500
 

@@ -4,14 +4,14 @@
  * what has expired, how keys were used, estimates of memory, the order of tables and of hashes, and
  * the replies that are kept for clients. It may change only with a feature level.
  */
-import { Digest } from "../../base/bytes/Digest.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Steps } from "../../base/Steps.js"
-import { over, STEP_BYTES, VISIT_BYTES } from "../../base/Steps.js"
-import * as LeaseSnapshot from "../leases/LeaseSnapshot.js"
-import type { Database } from "./Database.js"
-import type { KeyRecord } from "./KeyRecord.js"
-import type { Store } from "./Store.js"
+import { Digest } from "../../base/bytes/Digest.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Steps } from "../../base/Steps.ts"
+import { over, STEP_BYTES, VISIT_BYTES } from "../../base/Steps.ts"
+import * as LeaseSnapshot from "../leases/LeaseSnapshot.ts"
+import type { Database } from "./Database.ts"
+import type { KeyRecord } from "./KeyRecord.ts"
+import type { Store } from "./Store.ts"
 
 /** Adds a key that has not expired. */
 export const addKey = (digest: Digest, database: Database, record: KeyRecord): Steps | void => {

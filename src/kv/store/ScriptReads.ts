@@ -1,8 +1,8 @@
 /** The keys that the scripts of one log entry have read, for client tracking. Not replicated. */
-import type { Words } from "../../contract/Command.js"
-import * as Key from "../../contract/Key.js"
-import type { KeyPositions } from "../../contract/KeyPositions.js"
-import { indexesOf } from "../../contract/KeyPositions.js"
+import type { Words } from "../../contract/Command.ts"
+import * as Key from "../../contract/Key.ts"
+import type { KeyPositions } from "../../contract/KeyPositions.ts"
+import { indexesOf } from "../../contract/KeyPositions.ts"
 
 export const LIMIT_BYTES = 1024 * 1024
 

@@ -2,12 +2,12 @@
  * The digest by which tests and the simulator compare stores of one version. It is stricter than
  * that of running nodes (ReplicaDigest.ts), and is computed at once.
  */
-import { Digest } from "../../base/bytes/Digest.js"
-import * as Steps from "../../base/Steps.js"
-import * as ClientTable from "../clients/ClientTable.js"
-import * as LeaseSnapshot from "../leases/LeaseSnapshot.js"
-import { typeOf } from "../types/Types.js"
-import type { Store } from "./Store.js"
+import { Digest } from "../../base/bytes/Digest.ts"
+import * as Steps from "../../base/Steps.ts"
+import * as ClientTable from "../clients/ClientTable.ts"
+import * as LeaseSnapshot from "../leases/LeaseSnapshot.ts"
+import { typeOf } from "../types/Types.ts"
+import type { Store } from "./Store.ts"
 
 /**
  * Returns a digest of 16 hex digits. Two stores have the same digest if they have the same keys,

@@ -1,5 +1,5 @@
 /** A key's value and attributes at the time when the key was read (`Database.get`). */
-import type { Value } from "../values/Value.js"
+import type { Value } from "../values/Value.ts"
 
 export interface Stored {
   /** The value. Later writes do not change it, except for the items of a long collection. */

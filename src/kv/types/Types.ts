@@ -2,13 +2,13 @@
  * The types of values that a key may hold. Each has a folder here: its value, its `ValueType` and
  * its parts of a snapshot, which the store uses, and `commands/`, which use the store.
  */
-import type { Value, ValueType } from "../values/Value.js"
-import { hashes } from "./hash/Hashes.js"
-import { lists } from "./list/Lists.js"
-import { sets } from "./set/Sets.js"
-import { streams } from "./stream/Stream.js"
-import { strings } from "./string/Strings.js"
-import { sortedSets } from "./zset/SortedSet.js"
+import type { Value, ValueType } from "../values/Value.ts"
+import { hashes } from "./hash/Hashes.ts"
+import { lists } from "./list/Lists.ts"
+import { sets } from "./set/Sets.ts"
+import { streams } from "./stream/Stream.ts"
+import { strings } from "./string/Strings.ts"
+import { sortedSets } from "./zset/SortedSet.ts"
 
 const all = [strings, hashes, sortedSets, lists, sets, streams] as const
 

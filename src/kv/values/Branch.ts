@@ -1,6 +1,6 @@
 /** The inner nodes of a tree (Tree.ts). All leaves below a branch have the same depth. */
-import type { Leaf, LongLeaf } from "./Leaf.js"
-import { prefixOf } from "./Leaf.js"
+import type { Leaf, LongLeaf } from "./Leaf.ts"
+import { prefixOf } from "./Leaf.ts"
 
 export type Node = Branch | Leaf | LongLeaf
 

@@ -4,7 +4,7 @@
  * order. A table grows from the end of the array towards them: for each item the position after it.
  * A long item is a leaf of its own.
  */
-import * as Slab from "../../base/bytes/Slab.js"
+import * as Slab from "../../base/bytes/Slab.ts"
 
 /** Maximum length of the array of a leaf. */
 export const LEAF_LIMIT_BYTES = 4 * 1024

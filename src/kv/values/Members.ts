@@ -3,10 +3,10 @@
  * can be the cursor of a scan (HashOrderedMap.ts). An item consists of the hash in big-endian
  * order, the member, and a value of fixed length, such as a score.
  */
-import { placeOfWord } from "./HashOrderedMap.js"
-import { allocate, partOf } from "./Leaf.js"
-import type { Tree } from "./Tree.js"
-import { TreeValue } from "./TreeType.js"
+import { placeOfWord } from "./HashOrderedMap.ts"
+import { allocate, partOf } from "./Leaf.ts"
+import type { Tree } from "./Tree.ts"
+import { TreeValue } from "./TreeType.ts"
 
 export const PLACE_BYTES = 4
 

@@ -2,7 +2,7 @@
  * Estimates the memory usage of the store. The estimate depends only on the contents of the store,
  * so that all replicas get the same result.
  */
-import * as Levels from "../../contract/Levels.js"
+import * as Levels from "../../contract/Levels.ts"
 
 /** The estimated memory usage of a key. Each type adds that of its value (`ValueType.sizeOf`). */
 export interface Account {

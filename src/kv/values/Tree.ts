@@ -9,13 +9,13 @@
  * The borders of the leaves depend on the history of the tree, and differ between replicas. No
  * result of a method shows them, except that of `onlyLeaf`.
  */
-import * as Slab from "../../base/bytes/Slab.js"
-import type { Steps, StepsTo } from "../../base/Steps.js"
-import { STEP_BYTES } from "../../base/Steps.js"
-import type { Node } from "./Branch.js"
-import { Branch } from "./Branch.js"
-import type { ItemTest } from "./Leaf.js"
-import { ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, LongLeaf } from "./Leaf.js"
+import * as Slab from "../../base/bytes/Slab.ts"
+import type { Steps, StepsTo } from "../../base/Steps.ts"
+import { STEP_BYTES } from "../../base/Steps.ts"
+import type { Node } from "./Branch.ts"
+import { Branch } from "./Branch.ts"
+import type { ItemTest } from "./Leaf.ts"
+import { ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, LongLeaf } from "./Leaf.ts"
 
 /**
  * The sizes at which nodes are split. Tests use small ones, so that a few items make a deep tree.

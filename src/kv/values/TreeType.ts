@@ -3,13 +3,13 @@
  * sorted sets and streams. The store needs the same of each: its packed form, its parts in a
  * snapshot, its digest and its size. None of these depends on what the items mean.
  */
-import type { Digest } from "../../base/bytes/Digest.js"
-import * as VarInt from "../../base/bytes/VarInt.js"
-import type { Steps } from "../../base/Steps.js"
-import { over, VISIT_BYTES } from "../../base/Steps.js"
-import { allocate, copyBytes, ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, partOf } from "./Leaf.js"
-import { Tree } from "./Tree.js"
-import type { BeginPart, Collection, CollectionType, Packed } from "./Value.js"
+import type { Digest } from "../../base/bytes/Digest.ts"
+import * as VarInt from "../../base/bytes/VarInt.ts"
+import type { Steps } from "../../base/Steps.ts"
+import { over, VISIT_BYTES } from "../../base/Steps.ts"
+import { allocate, copyBytes, ENTRY_BYTES, Leaf, LEAF_LIMIT_BYTES, partOf } from "./Leaf.ts"
+import { Tree } from "./Tree.ts"
+import type { BeginPart, Collection, CollectionType, Packed } from "./Value.ts"
 
 /** A type's value extends this class with methods. All its state is in the head and the trees. */
 export class TreeValue implements Collection {

@@ -3,9 +3,9 @@
  * cannot: it follows from the log, which has the limit but not its reason.
  */
 import { Effect, Layer } from "effect"
-import { LocalStore } from "../../access/node/LocalStore.js"
-import type { Store } from "../../kv/store/Store.js"
-import * as MachineMemory from "./MachineMemory.js"
+import { LocalStore } from "../../access/node/LocalStore.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import * as MachineMemory from "./MachineMemory.ts"
 
 const POLL_MILLIS = 1_000
 

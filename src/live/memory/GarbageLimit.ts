@@ -1,7 +1,7 @@
 /** Makes V8 collect garbage earlier, so that a node needs less memory. */
 import { Effect } from "effect"
 import { setFlagsFromString } from "node:v8"
-import * as Heap from "./Heap.js"
+import * as Heap from "./Heap.ts"
 
 /** How much the heap may grow between two full collections, in percent. */
 const GROWTH_PERCENT = 100

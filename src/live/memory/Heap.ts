@@ -1,6 +1,6 @@
 /** Measures the JavaScript heap. */
-import * as Measurements from "../Measurements.js"
-import * as Runtime from "../Runtime.js"
+import * as Measurements from "../Measurements.ts"
+import * as Runtime from "../Runtime.ts"
 
 export interface Statistics {
   readonly usedBytes: number

@@ -3,7 +3,7 @@
  * group and the parents of that (Documentation/admin-guide/cgroup-v2.rst of Linux).
  */
 import { readFileSync } from "node:fs"
-import * as Measurements from "../Measurements.js"
+import * as Measurements from "../Measurements.ts"
 
 export interface MachineMemory {
   readonly bytes: number

@@ -5,8 +5,8 @@
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
-import { LocalStore } from "../../access/node/LocalStore.js"
-import { Node } from "../../node/Node.js"
+import { LocalStore } from "../../access/node/LocalStore.ts"
+import { Node } from "../../node/Node.ts"
 
 export const POLL_MILLIS = 1_000
 

@@ -4,10 +4,10 @@
  */
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import type { MemoryGuard } from "../../kv/scripts/Trial.js"
-import * as Measurements from "../Measurements.js"
-import * as SystemTime from "../SystemTime.js"
-import * as Heap from "./Heap.js"
+import type { MemoryGuard } from "../../kv/scripts/Trial.ts"
+import * as Measurements from "../Measurements.ts"
+import * as SystemTime from "../SystemTime.ts"
+import * as Heap from "./Heap.ts"
 
 /** The fraction of the heap, and of the machine's memory, up to which a script may fill it. */
 export const FULL = 0.7

@@ -1,12 +1,12 @@
 /** The metrics of the checks of a node (node/checks). */
-import { reportedMillis } from "../../kv/store/LastReset.js"
-import type { Store } from "../../kv/store/Store.js"
-import { isAlarm } from "../../node/checks/ComparisonRules.js"
-import type { SlowFollower } from "../../node/checks/SlowFollowers.js"
-import type { Status } from "../../node/Node.js"
-import { logAheadMillis } from "../Alarms.js"
-import type { Row } from "./Metric.js"
-import { gauge, group, text } from "./Metric.js"
+import { reportedMillis } from "../../kv/store/LastReset.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import { isAlarm } from "../../node/checks/ComparisonRules.ts"
+import type { SlowFollower } from "../../node/checks/SlowFollowers.ts"
+import type { Status } from "../../node/Node.ts"
+import { logAheadMillis } from "../Alarms.ts"
+import type { Row } from "./Metric.ts"
+import { gauge, group, text } from "./Metric.ts"
 
 interface Source {
   readonly status: Status

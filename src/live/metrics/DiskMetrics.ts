@@ -1,8 +1,8 @@
 /** The free space and inodes on the disk of the data folder. */
 import type { StatsFs } from "node:fs"
-import { LateSync, ofFolders } from "../LateSync.js"
-import type { Row } from "./Metric.js"
-import { gauge } from "./Metric.js"
+import { LateSync, ofFolders } from "../LateSync.ts"
+import type { Row } from "./Metric.ts"
+import { gauge } from "./Metric.ts"
 
 interface Source {
   readonly folder?: string | undefined

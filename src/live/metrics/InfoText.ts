@@ -1,7 +1,7 @@
 /** Writes metrics (Metric.ts) in the format of Redis's `INFO`. */
-import type { Histogram } from "../../base/Histogram.js"
-import type { Bound, Metric, Row, Section, Value } from "./Metric.js"
-import { SECTIONS } from "./Metric.js"
+import type { Histogram } from "../../base/Histogram.ts"
+import type { Bound, Metric, Row, Section, Value } from "./Metric.ts"
+import { SECTIONS } from "./Metric.ts"
 
 /** As in Redis, a plain `INFO` leaves out the sections that have a line for each command. */
 const ON_REQUEST: ReadonlyArray<Section> = ["Commandstats", "Latencystats"]

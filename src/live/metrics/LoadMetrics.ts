@@ -1,10 +1,10 @@
 /** The metrics of the loading caches of a process, by their prefixes. */
-import type { Measure, Meter } from "../../api/Loading.js"
-import { metrics } from "../../api/Loading.js"
-import { Histogram } from "../../base/Histogram.js"
-import type { Table } from "./Metric.js"
-import { bind, counter, group, histogram } from "./Metric.js"
-import * as Prometheus from "./Prometheus.js"
+import type { Measure, Meter } from "../../api/Loading.ts"
+import { metrics } from "../../api/Loading.ts"
+import { Histogram } from "../../base/Histogram.ts"
+import type { Table } from "./Metric.ts"
+import { bind, counter, group, histogram } from "./Metric.ts"
+import * as Prometheus from "./Prometheus.ts"
 
 /** Further prefixes are counted together, as `OTHERS`. */
 const PREFIXES_LIMIT = 1_000

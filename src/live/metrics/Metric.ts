@@ -3,7 +3,7 @@
  * the metrics (Prometheus.ts) and docs/reference/metrics.md are all made from these rows.
  * NodeMetrics.ts has the rows of every node, and redis/metrics those that its Redis server adds.
  */
-import type { Histogram } from "../../base/Histogram.js"
+import type { Histogram } from "../../base/Histogram.ts"
 
 /** The sections of `INFO`, in its order. */
 export const SECTIONS = [

@@ -3,13 +3,13 @@
  * if there is one.
  */
 import { Context, Effect, Layer, Option, type Scope } from "effect"
-import { LocalStore, type NodeStore } from "../../access/node/LocalStore.js"
-import { Node } from "../../node/Node.js"
-import * as InfoText from "./InfoText.js"
-import * as Metric from "./Metric.js"
-import * as NodeMetrics from "./NodeMetrics.js"
-import * as Prometheus from "./Prometheus.js"
-import * as System from "./System.js"
+import { LocalStore, type NodeStore } from "../../access/node/LocalStore.ts"
+import { Node } from "../../node/Node.ts"
+import * as InfoText from "./InfoText.ts"
+import * as Metric from "./Metric.ts"
+import * as NodeMetrics from "./NodeMetrics.ts"
+import * as Prometheus from "./Prometheus.ts"
+import * as System from "./System.ts"
 
 export class Monitor extends Context.Service<Monitor, {
   readonly system: System.System

@@ -1,8 +1,8 @@
 /** The metrics of a client's near cache. */
-import type { NearCache } from "../../connect/client/NearCache.js"
-import type { Table } from "./Metric.js"
-import { bind, counter, gauge } from "./Metric.js"
-import * as Prometheus from "./Prometheus.js"
+import type { NearCache } from "../../connect/client/NearCache.ts"
+import type { Table } from "./Metric.ts"
+import { bind, counter, gauge } from "./Metric.ts"
+import * as Prometheus from "./Prometheus.ts"
 
 const table: Table<NearCache> = {
   Stats: [

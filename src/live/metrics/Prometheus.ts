@@ -2,9 +2,9 @@
  * Writes metrics (Metric.ts) in the text format of Prometheus, version 0.0.4
  * (https://prometheus.io/docs/instrumenting/exposition_formats/).
  */
-import type { Histogram } from "../../base/Histogram.js"
-import type { Bound, Metric, Row, Value } from "./Metric.js"
-import { SECTIONS } from "./Metric.js"
+import type { Histogram } from "../../base/Histogram.ts"
+import type { Bound, Metric, Row, Value } from "./Metric.ts"
+import { SECTIONS } from "./Metric.ts"
 
 export const PREFIX = "raftcache_"
 

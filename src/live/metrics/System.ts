@@ -1,5 +1,5 @@
 /** The process and the machine of a node, as its metrics and replies describe them. */
-import * as Measurements from "../Measurements.js"
+import * as Measurements from "../Measurements.ts"
 
 export interface System
   extends Pick<typeof Measurements, "cpuUsage" | "memoryUsage" | "processBytes" | "systemBytes">

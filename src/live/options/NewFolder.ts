@@ -4,11 +4,11 @@
  */
 import { existsSync } from "node:fs"
 import * as Path from "node:path"
-import * as DataFolder from "../../node/log/DataFolder.js"
-import * as Flag from "./Flag.js"
-import type { Kind } from "./OptionCheck.js"
-import * as Kinds from "./OptionKinds.js"
-import * as TypedText from "./TypedText.js"
+import * as DataFolder from "../../node/log/DataFolder.ts"
+import * as Flag from "./Flag.ts"
+import type { Kind } from "./OptionCheck.ts"
+import * as Kinds from "./OptionKinds.ts"
+import * as TypedText from "./TypedText.ts"
 
 /** The folders that have to be created, each as a path within the last parent that exists. */
 const missingIn = (path: string): ReadonlyArray<string> => {

@@ -1,6 +1,6 @@
 /** Reads sizes and times as people write them, for options and flags alike. */
-import * as Durations from "../../api/Durations.js"
-import { parseBytes } from "../../base/ByteSize.js"
+import * as Durations from "../../api/Durations.ts"
+import { parseBytes } from "../../base/ByteSize.ts"
 
 /** NaN if `given` is no number, and no text of one. */
 export const toNumber = (given: unknown): number =>

@@ -1,6 +1,6 @@
 /** Options that are wrapped in `Redacted` of Effect. */
 import { Option, Redacted } from "effect"
-import * as OlderEffect from "../../api/OlderEffect.js"
+import * as OlderEffect from "../../api/OlderEffect.ts"
 
 const open = Option.liftThrowable(Redacted.value<unknown>)
 

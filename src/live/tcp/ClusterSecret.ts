@@ -5,7 +5,7 @@
  */
 import { Result } from "effect"
 import { hkdfSync } from "node:crypto"
-import type { ConnectTls, ListenTls } from "../Transport.js"
+import type { ConnectTls, ListenTls } from "../Transport.ts"
 
 /**
  * The steps by which a running cluster changes to TLS. A node works with the neighbouring steps,

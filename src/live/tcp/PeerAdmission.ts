@@ -5,10 +5,10 @@
  * neither admitted nor refused.
  */
 import { Effect } from "effect"
-import type { KnownPeers } from "../../service/Storage.js"
-import type * as Handshake from "../../wire/Handshake.js"
-import type { Lineage } from "../../wire/Lineage.js"
-import type * as TcpConnection from "./TcpConnection.js"
+import type { KnownPeers } from "../../service/Storage.ts"
+import type * as Handshake from "../../wire/Handshake.ts"
+import type { Lineage } from "../../wire/Lineage.ts"
+import type * as TcpConnection from "./TcpConnection.ts"
 
 export interface Handlers {
   /** Called when the peer is admitted, if the connection is still open. */

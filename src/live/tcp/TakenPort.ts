@@ -6,7 +6,7 @@
 import { Effect } from "effect"
 import Cluster from "node:cluster"
 import { networkInterfaces } from "node:os"
-import * as Transport from "../Transport.js"
+import * as Transport from "../Transport.ts"
 
 /** `::` also takes connections of IPv4. */
 const withoutWildcard = (bound: string): ReadonlyArray<string> =>

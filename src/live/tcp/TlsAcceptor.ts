@@ -5,8 +5,8 @@
  */
 import type * as Net from "node:net"
 import * as Tls from "node:tls"
-import * as Runtime from "../Runtime.js"
-import * as SystemTime from "../SystemTime.js"
+import * as Runtime from "../Runtime.ts"
+import * as SystemTime from "../SystemTime.ts"
 
 /** The first byte of every TLS connection: the type of a handshake record. */
 const HANDSHAKE_RECORD = 0x16

@@ -3,10 +3,10 @@
  * with all but the host optional. `rediss://` is the same with TLS.
  */
 import { Array as Arrays, Option, Result } from "effect"
-import * as Members from "../../service/Members.js"
-import type { Address, Credentials } from "../RedisClient.js"
-import * as HostName from "../tcp/HostName.js"
-import type { Files } from "./TlsFiles.js"
+import * as Members from "../../service/Members.ts"
+import type { Address, Credentials } from "../RedisClient.ts"
+import * as HostName from "../tcp/HostName.ts"
+import type { Files } from "./TlsFiles.ts"
 
 export interface RedisUrl {
   readonly host: string

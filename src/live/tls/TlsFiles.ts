@@ -7,8 +7,8 @@ import { Effect, Result, Struct } from "effect"
 import { createPrivateKey, X509Certificate } from "node:crypto"
 import { stat } from "node:fs/promises"
 import * as Tls from "node:tls"
-import type * as Api from "../../api/Connection.js"
-import * as InputFile from "../InputFile.js"
+import type * as Api from "../../api/Connection.ts"
+import * as InputFile from "../InputFile.ts"
 
 /** Paths of files in the PEM format. */
 export interface Files {

@@ -1,9 +1,9 @@
 /** The rules by which digests raise and end an alarm. Every node applies them by itself. */
-import type { Configuration } from "../../raft/Configuration.js"
-import * as Configurations from "../../raft/Configuration.js"
-import * as Quorum from "../../raft/election/Quorum.js"
-import type { NodeId } from "../../raft/Event.js"
-import type { Comparison } from "../../wire/CheckupMessage.js"
+import type { Configuration } from "../../raft/Configuration.ts"
+import * as Configurations from "../../raft/Configuration.ts"
+import * as Quorum from "../../raft/election/Quorum.ts"
+import type { NodeId } from "../../raft/Event.ts"
+import type { Comparison } from "../../wire/CheckupMessage.ts"
 
 type ComparisonRules = Pick<Comparison, "members" | "outvoted" | "suspects">
 

@@ -1,8 +1,8 @@
 /** Computes the digest of a replica in the background, one at a time. */
 import { Cause, Clock, Effect, FiberHandle, type Scope } from "effect"
-import * as Background from "../../service/Background.js"
-import type { SnapshotPace } from "../SnapshotPace.js"
-import * as Ticker from "../Ticker.js"
+import * as Background from "../../service/Background.ts"
+import type { SnapshotPace } from "../SnapshotPace.ts"
+import * as Ticker from "../Ticker.ts"
 
 /** Length of a slice: the time for which a digest works without a rest. */
 const SLICE_MICROS = 1_000

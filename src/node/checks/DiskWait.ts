@@ -1,8 +1,8 @@
 /** Measures for how long the disk has kept a write of the log, or its fsync, waiting. */
-import * as Configurations from "../../raft/Configuration.js"
-import type { State } from "../../raft/State.js"
-import type { Storage } from "../../service/Storage.js"
-import * as Ticker from "../Ticker.js"
+import * as Configurations from "../../raft/Configuration.ts"
+import type { State } from "../../raft/State.ts"
+import type { Storage } from "../../service/Storage.ts"
+import * as Ticker from "../Ticker.ts"
 
 /**
  * The core does not see a deferred fsync. Its wait counts from the first call after the write. The

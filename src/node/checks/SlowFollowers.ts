@@ -1,11 +1,11 @@
 /** Finds the followers that cannot catch up, because they take too little for the writes. */
-import type { Index } from "../../raft/EntryId.js"
-import type { NodeId } from "../../raft/Event.js"
-import * as Log from "../../raft/Log.js"
-import type { Progress } from "../../raft/replication/Progress.js"
-import * as Window from "../../raft/replication/Window.js"
-import type { Snapshot } from "../../raft/snapshots/Snapshot.js"
-import type { State } from "../../raft/State.js"
+import type { Index } from "../../raft/EntryId.ts"
+import type { NodeId } from "../../raft/Event.ts"
+import * as Log from "../../raft/Log.ts"
+import type { Progress } from "../../raft/replication/Progress.ts"
+import * as Window from "../../raft/replication/Window.ts"
+import type { Snapshot } from "../../raft/snapshots/Snapshot.ts"
+import type { State } from "../../raft/State.ts"
 
 /** A follower is judged after each such period in which it was behind for half of the time. */
 const PERIOD_MILLIS = 10_000

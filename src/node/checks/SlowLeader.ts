@@ -2,8 +2,8 @@
  * Finds out that the heartbeats of this leader have long been delayed by data. Such a leader is not
  * replaced (raft/replication/Congestion.ts), although another node may have a faster link.
  */
-import type { State } from "../../raft/State.js"
-import * as Ticker from "../Ticker.js"
+import type { State } from "../../raft/State.ts"
+import * as Ticker from "../Ticker.ts"
 
 /** The leader is judged after each such period, which begins with a late round. */
 const PERIOD_TICKS = Ticker.toTicks(10_000)

@@ -7,12 +7,12 @@
  * a slow disk. In one batch, they would look like a hang, and hold up a graceful shutdown.
  */
 import { Clock, Deferred, Effect, Exit, type Scope } from "effect"
-import type { Write } from "../../raft/Action.js"
-import { sizeBytes } from "../../raft/Entry.js"
-import { defaultLimits } from "../../raft/Limits.js"
-import { monotonicMillis } from "../../service/MonotonicTime.js"
-import type { Storage, StorageError } from "../../service/Storage.js"
-import { UnsyncedLimit } from "./UnsyncedLimit.js"
+import type { Write } from "../../raft/Action.ts"
+import { sizeBytes } from "../../raft/Entry.ts"
+import { defaultLimits } from "../../raft/Limits.ts"
+import { monotonicMillis } from "../../service/MonotonicTime.ts"
+import type { Storage, StorageError } from "../../service/Storage.ts"
+import { UnsyncedLimit } from "./UnsyncedLimit.ts"
 
 /** The least window of a follower is never split. */
 const LEAST_BATCH_BYTES = defaultLimits.inflightBytes

@@ -3,11 +3,11 @@
  * process ends. A member of a larger cluster must not use it, because it would forget its votes.
  */
 import { Effect, Exit, Layer } from "effect"
-import * as Configurations from "../../raft/Configuration.js"
-import * as EntryIds from "../../raft/EntryId.js"
-import type { KnownPeers, Snapshots, VotePromise } from "../../service/Storage.js"
-import { Storage } from "../../service/Storage.js"
-import * as DataFolder from "./DataFolder.js"
+import * as Configurations from "../../raft/Configuration.ts"
+import * as EntryIds from "../../raft/EntryId.ts"
+import type { KnownPeers, Snapshots, VotePromise } from "../../service/Storage.ts"
+import { Storage } from "../../service/Storage.ts"
+import * as DataFolder from "./DataFolder.ts"
 
 /**
  * Stores nothing. Snapshots are never sent or restored, and taking one only allows the log to be

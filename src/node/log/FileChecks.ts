@@ -1,14 +1,14 @@
 /** Verifies the checksums in the files of a running node, which all consist of frames. */
 import { Effect } from "effect"
-import * as Background from "../../service/Background.js"
-import type { Disk, DiskError } from "../../service/Disk.js"
-import type { CheckMode, FileChecks } from "../../service/Storage.js"
-import * as LogFrame from "../../wire/LogFrame.js"
-import * as SnapshotRecord from "../../wire/SnapshotRecord.js"
-import type { LogWriter } from "./LogWriter.js"
-import type { Segment } from "./Segment.js"
-import * as SnapshotFiles from "./SnapshotFiles.js"
-import * as StorageFailure from "./StorageFailure.js"
+import * as Background from "../../service/Background.ts"
+import type { Disk, DiskError } from "../../service/Disk.ts"
+import type { CheckMode, FileChecks } from "../../service/Storage.ts"
+import * as LogFrame from "../../wire/LogFrame.ts"
+import * as SnapshotRecord from "../../wire/SnapshotRecord.ts"
+import type { LogWriter } from "./LogWriter.ts"
+import type { Segment } from "./Segment.ts"
+import * as SnapshotFiles from "./SnapshotFiles.ts"
+import * as StorageFailure from "./StorageFailure.ts"
 
 /**
  * Bytes that each mode reads at a time, unless a frame is longer. A backup waits for a quick check.

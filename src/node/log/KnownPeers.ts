@@ -12,13 +12,13 @@
  * rejected and may try again. A known peer is admitted even if the disk is full or hangs.
  */
 import { Effect, Fiber, Schema, Semaphore } from "effect"
-import type { DiskError } from "../../service/Disk.js"
-import { Disk } from "../../service/Disk.js"
-import type { Admission, KnownPeers, StorageError } from "../../service/Storage.js"
-import * as Lineage from "../../wire/Lineage.js"
-import * as JoinCommand from "../JoinCommand.js"
-import * as StorageFailure from "./StorageFailure.js"
-import * as TextFile from "./TextFile.js"
+import type { DiskError } from "../../service/Disk.ts"
+import { Disk } from "../../service/Disk.ts"
+import type { Admission, KnownPeers, StorageError } from "../../service/Storage.ts"
+import * as Lineage from "../../wire/Lineage.ts"
+import * as JoinCommand from "../JoinCommand.ts"
+import * as StorageFailure from "./StorageFailure.ts"
+import * as TextFile from "./TextFile.ts"
 
 export const FILE = "peers"
 

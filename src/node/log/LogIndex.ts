@@ -1,14 +1,14 @@
 /** Finds entries in the segments of the log, and reads them back (`Storage.readEntries`). */
 import { Array as Arrays, Effect } from "effect"
-import type { Entry } from "../../raft/Entry.js"
-import type { Index } from "../../raft/EntryId.js"
-import * as Outline from "../../raft/Outline.js"
-import type { Disk } from "../../service/Disk.js"
-import type { StorageError } from "../../service/Storage.js"
-import * as LogFrame from "../../wire/LogFrame.js"
-import * as LogRecord from "../../wire/LogRecord.js"
-import type { Segment } from "./Segment.js"
-import * as StorageFailure from "./StorageFailure.js"
+import type { Entry } from "../../raft/Entry.ts"
+import type { Index } from "../../raft/EntryId.ts"
+import * as Outline from "../../raft/Outline.ts"
+import type { Disk } from "../../service/Disk.ts"
+import type { StorageError } from "../../service/Storage.ts"
+import * as LogFrame from "../../wire/LogFrame.ts"
+import * as LogRecord from "../../wire/LogRecord.ts"
+import type { Segment } from "./Segment.ts"
+import * as StorageFailure from "./StorageFailure.ts"
 
 /** An extent takes no more frames when it has this size. */
 export const EXTENT_BYTES = 1 << 20

@@ -5,19 +5,19 @@
  * are reported as well.
  */
 import { Effect, Result } from "effect"
-import type { HardState } from "../../raft/Action.js"
-import type { Configuration } from "../../raft/Configuration.js"
-import type { Entry } from "../../raft/Entry.js"
-import type { EntryId, Index } from "../../raft/EntryId.js"
-import type { Snapshot } from "../../raft/snapshots/Snapshot.js"
-import type { DiskError } from "../../service/Disk.js"
-import { Disk } from "../../service/Disk.js"
-import type { StorageError } from "../../service/Storage.js"
-import type * as LogRecord from "../../wire/LogRecord.js"
-import * as DataFolder from "./DataFolder.js"
-import * as Recovery from "./Recovery.js"
-import * as SnapshotFiles from "./SnapshotFiles.js"
-import * as StorageFailure from "./StorageFailure.js"
+import type { HardState } from "../../raft/Action.ts"
+import type { Configuration } from "../../raft/Configuration.ts"
+import type { Entry } from "../../raft/Entry.ts"
+import type { EntryId, Index } from "../../raft/EntryId.ts"
+import type { Snapshot } from "../../raft/snapshots/Snapshot.ts"
+import type { DiskError } from "../../service/Disk.ts"
+import { Disk } from "../../service/Disk.ts"
+import type { StorageError } from "../../service/Storage.ts"
+import type * as LogRecord from "../../wire/LogRecord.ts"
+import * as DataFolder from "./DataFolder.ts"
+import * as Recovery from "./Recovery.ts"
+import * as SnapshotFiles from "./SnapshotFiles.ts"
+import * as StorageFailure from "./StorageFailure.ts"
 
 /** What was read from one segment file of the log. */
 export interface Segment {

@@ -6,9 +6,9 @@
  */
 import { Effect } from "effect"
 import { crc32 } from "node:zlib"
-import type { Disk, DiskError } from "../../service/Disk.js"
-import type { StorageError } from "../../service/Storage.js"
-import * as StorageFailure from "./StorageFailure.js"
+import type { Disk, DiskError } from "../../service/Disk.ts"
+import type { StorageError } from "../../service/Storage.ts"
+import * as StorageFailure from "./StorageFailure.ts"
 
 export const FILE = "replaced"
 

@@ -2,13 +2,13 @@
  * The entries that recovery has found so far (Recovery.ts). A short log is kept in memory. Of a
  * longer one only the outline is kept, and its entries are read again when they are needed.
  */
-import type { Configuration } from "../../raft/Configuration.js"
-import type { Entry } from "../../raft/Entry.js"
-import * as Entries from "../../raft/Entry.js"
-import type { EntryId, Index } from "../../raft/EntryId.js"
-import * as EntryIds from "../../raft/EntryId.js"
-import * as Outline from "../../raft/Outline.js"
-import type { Recovered } from "../../service/Storage.js"
+import type { Configuration } from "../../raft/Configuration.ts"
+import type { Entry } from "../../raft/Entry.ts"
+import * as Entries from "../../raft/Entry.ts"
+import type { EntryId, Index } from "../../raft/EntryId.ts"
+import * as EntryIds from "../../raft/EntryId.ts"
+import * as Outline from "../../raft/Outline.ts"
+import type { Recovered } from "../../service/Storage.ts"
 
 export type Found = Pick<Recovered, "entries" | "memory" | "outline">
 

@@ -4,11 +4,11 @@
  * can be read without the older segments.
  */
 import { Effect } from "effect"
-import type { DiskError } from "../../service/Disk.js"
-import { Disk } from "../../service/Disk.js"
-import * as Bytes from "../../wire/Bytes.js"
-import * as LogFrame from "../../wire/LogFrame.js"
-import * as LogRecord from "../../wire/LogRecord.js"
+import type { DiskError } from "../../service/Disk.ts"
+import { Disk } from "../../service/Disk.ts"
+import * as Bytes from "../../wire/Bytes.ts"
+import * as LogFrame from "../../wire/LogFrame.ts"
+import * as LogRecord from "../../wire/LogRecord.ts"
 
 export interface Segment {
   readonly sequence: number

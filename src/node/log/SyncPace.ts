@@ -3,7 +3,7 @@
  * (docs/adr/0023-sync-once-a-second.md). A sync takes the latency of the disk, and the time to
  * transfer its bytes. Only a long transfer shows a lack of capacity. Times are in milliseconds.
  */
-import { isSlow, LEAST_BYTES, TARGET_MILLIS, UnsyncedLimit } from "./UnsyncedLimit.js"
+import { isSlow, LEAST_BYTES, TARGET_MILLIS, UnsyncedLimit } from "./UnsyncedLimit.ts"
 
 /** Maximum time between the starts of two deferred syncs, unless the first takes longer. */
 const INTERVAL_MILLIS = 1_000

@@ -6,9 +6,9 @@
  */
 import { Effect, Schema } from "effect"
 import { crc32 } from "node:zlib"
-import type { Disk, DiskError } from "../../service/Disk.js"
-import type { StorageError } from "../../service/Storage.js"
-import * as StorageFailure from "./StorageFailure.js"
+import type { Disk, DiskError } from "../../service/Disk.ts"
+import type { StorageError } from "../../service/Storage.ts"
+import * as StorageFailure from "./StorageFailure.ts"
 
 /** Name of the temporary file that is written before it replaces `file`. */
 export const temporaryOf = (file: string): string => `${file}.new`

@@ -8,19 +8,19 @@
  * also runs, including recovery, on the simulated disk, which tears, loses and corrupts writes.
  */
 import { Clock, Effect, Layer, type Scope, Semaphore } from "effect"
-import * as EntryIds from "../../raft/EntryId.js"
-import { Disk } from "../../service/Disk.js"
-import type { StorageError } from "../../service/Storage.js"
-import { Storage } from "../../service/Storage.js"
-import * as DataFolder from "./DataFolder.js"
-import * as FileChecks from "./FileChecks.js"
-import * as KnownPeers from "./KnownPeers.js"
-import type { Tail } from "./LogWriter.js"
-import { LogWriter } from "./LogWriter.js"
-import * as Recovery from "./Recovery.js"
-import * as Segment from "./Segment.js"
-import * as SnapshotFiles from "./SnapshotFiles.js"
-import * as StorageFailure from "./StorageFailure.js"
+import * as EntryIds from "../../raft/EntryId.ts"
+import { Disk } from "../../service/Disk.ts"
+import type { StorageError } from "../../service/Storage.ts"
+import { Storage } from "../../service/Storage.ts"
+import * as DataFolder from "./DataFolder.ts"
+import * as FileChecks from "./FileChecks.ts"
+import * as KnownPeers from "./KnownPeers.ts"
+import type { Tail } from "./LogWriter.ts"
+import { LogWriter } from "./LogWriter.ts"
+import * as Recovery from "./Recovery.ts"
+import * as Segment from "./Segment.ts"
+import * as SnapshotFiles from "./SnapshotFiles.ts"
+import * as StorageFailure from "./StorageFailure.ts"
 
 export interface Options extends DataFolder.Options {
   /** Default `Segment.LIMIT_BYTES`. */

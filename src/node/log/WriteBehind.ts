@@ -3,8 +3,8 @@
  * each wait for the disk takes a whole turn of the event loop, so each has to move megabytes.
  */
 import { Duration, Effect, Fiber, type Scope } from "effect"
-import type { Disk, DiskError } from "../../service/Disk.js"
-import { UnsyncedLimit } from "./UnsyncedLimit.js"
+import type { Disk, DiskError } from "../../service/Disk.ts"
+import { UnsyncedLimit } from "./UnsyncedLimit.ts"
 
 /**
  * A large file is synced at the latest when this many bytes were written. The limit is low because

@@ -5,12 +5,12 @@
  * heartbeats. So the node must prove again and again that it has searched all that the leader has
  * committed: by a read index (thesis 6.4).
  */
-import * as DiskStall from "../../raft/election/DiskStall.js"
-import type { Ref } from "../../raft/Event.js"
-import type { State } from "../../raft/State.js"
-import type { ApplySteps } from "../ApplySteps.js"
-import type { CorePort } from "../CorePort.js"
-import type { Sender } from "./Sender.js"
+import * as DiskStall from "../../raft/election/DiskStall.ts"
+import type { Ref } from "../../raft/Event.ts"
+import type { State } from "../../raft/State.ts"
+import type { ApplySteps } from "../ApplySteps.ts"
+import type { CorePort } from "../CorePort.ts"
+import type { Sender } from "./Sender.ts"
 
 /**
  * Number of new proofs that the node asks for in one request timeout, which is how long a proof

@@ -3,8 +3,8 @@
  * wait here for the next batch. When proposals are refused, the sender is notified and decides when
  * to send them again.
  */
-import * as MemoryShares from "../../base/MemoryShares.js"
-import type { NodeId } from "../../raft/Event.js"
+import * as MemoryShares from "../../base/MemoryShares.ts"
+import type { NodeId } from "../../raft/Event.ts"
 
 export interface ForwardedProposal {
   readonly from: NodeId

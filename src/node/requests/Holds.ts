@@ -3,8 +3,8 @@
  * its deadline when it arrives, like any other (Writes.ts), and keeps both if it enters the log.
  * The holds of one turn share one linearizable read, so that they cannot fill the queue of reads.
  */
-import type { ReadOutcome } from "../Node.js"
-import type { Sender } from "./Sender.js"
+import type { ReadOutcome } from "../Node.ts"
+import type { Sender } from "./Sender.ts"
 
 export interface Hold {
   readonly command: Uint8Array

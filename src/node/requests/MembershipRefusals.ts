@@ -1,8 +1,8 @@
 /** Messages for operators that say why a change of the members was refused. */
-import type { MembershipRefusal } from "../../raft/Action.js"
-import { MEMBERS_LIMIT } from "../../service/Members.js"
-import type { Membership } from "../Node.js"
-import type { Change } from "./Memberships.js"
+import type { MembershipRefusal } from "../../raft/Action.ts"
+import { MEMBERS_LIMIT } from "../../service/Members.ts"
+import type { Membership } from "../Node.ts"
+import type { Change } from "./Memberships.ts"
 
 /** Whether the same request may succeed a moment later. */
 export const isTemporary = (why: MembershipRefusal): boolean =>

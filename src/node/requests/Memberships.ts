@@ -6,15 +6,15 @@
  * changes, and at most one change per configuration can be committed. If an earlier attempt has
  * already succeeded, the leader finds the members as requested and reports success.
  */
-import type { Outcome } from "../../raft/Action.js"
-import type { Configuration } from "../../raft/Configuration.js"
-import * as Configurations from "../../raft/Configuration.js"
-import type { Index } from "../../raft/EntryId.js"
-import type { NewMember, NodeId, Ref } from "../../raft/Event.js"
-import type { State } from "../../raft/State.js"
-import type { MembershipDecision, MembershipRequest } from "../../wire/MembershipMessage.js"
-import type { CorePort } from "../CorePort.js"
-import type { MembershipOutcome } from "../Node.js"
+import type { Outcome } from "../../raft/Action.ts"
+import type { Configuration } from "../../raft/Configuration.ts"
+import * as Configurations from "../../raft/Configuration.ts"
+import type { Index } from "../../raft/EntryId.ts"
+import type { NewMember, NodeId, Ref } from "../../raft/Event.ts"
+import type { State } from "../../raft/State.ts"
+import type { MembershipDecision, MembershipRequest } from "../../wire/MembershipMessage.ts"
+import type { CorePort } from "../CorePort.ts"
+import type { MembershipOutcome } from "../Node.ts"
 
 /** Maximum number of pending requests that were made on this node. Further ones are refused. */
 export const PENDING_CHANGES = 64

@@ -12,12 +12,12 @@
  * the session of the node's clients they could not precede a write that is sent again, because that
  * write already has its sequence number.
  */
-import { SequenceMap } from "../../base/SequenceMap.js"
-import * as Session from "../../base/Session.js"
-import type { Term } from "../../raft/EntryId.js"
-import type { NodeId, Ref } from "../../raft/Event.js"
-import * as Proposal from "../../wire/Proposal.js"
-import type { ChoreProposal } from "../LeaderChores.js"
+import { SequenceMap } from "../../base/SequenceMap.ts"
+import * as Session from "../../base/Session.ts"
+import type { Term } from "../../raft/EntryId.ts"
+import type { NodeId, Ref } from "../../raft/Event.ts"
+import * as Proposal from "../../wire/Proposal.ts"
+import type { ChoreProposal } from "../LeaderChores.ts"
 
 export interface Origin {
   /** The node that forwarded the command. Undefined for this node's own commands. */

@@ -14,7 +14,7 @@
  * node may lag: the leader may have committed later writes of other clients, and the read must show
  * those writes, too.
  */
-import type { Before } from "../Node.js"
+import type { Before } from "../Node.ts"
 
 /**
  * Answered requests stay at the start of `#all` until there are this many, and are then removed

@@ -1,5 +1,5 @@
 /** Makes the refusals of reads and writes, which name what a request has waited for. */
-import type { Refused, Status } from "../Node.js"
+import type { Refused, Status } from "../Node.ts"
 
 export type Refusal = (reason: Refused["reason"]) => Refused
 

@@ -2,9 +2,9 @@
  * Tracks the requests for a snapshot that were made on this node, from the call to the reply. The
  * Raft core takes one snapshot for all waiting requests.
  */
-import type { Outcome } from "../../raft/Action.js"
-import type { Ref } from "../../raft/Event.js"
-import type { SnapshotOutcome } from "../Node.js"
+import type { Outcome } from "../../raft/Action.ts"
+import type { Ref } from "../../raft/Event.ts"
+import type { SnapshotOutcome } from "../Node.ts"
 
 export type Answer = (outcome: SnapshotOutcome) => void
 

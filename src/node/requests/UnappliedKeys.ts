@@ -3,13 +3,13 @@
  * every other key has its newest value in the state machine (raft/reads/ReadLease.ts). Entries are
  * examined only when a read asks, and each only once.
  */
-import type { EntryId, Index } from "../../raft/EntryId.js"
-import * as EntryIds from "../../raft/EntryId.js"
-import type { Log } from "../../raft/Log.js"
-import * as Logs from "../../raft/Log.js"
-import type { Footprint, StateMachine } from "../../service/StateMachine.js"
-import * as Proposal from "../../wire/Proposal.js"
-import type { Bounds } from "../Bounds.js"
+import type { EntryId, Index } from "../../raft/EntryId.ts"
+import * as EntryIds from "../../raft/EntryId.ts"
+import type { Log } from "../../raft/Log.ts"
+import * as Logs from "../../raft/Log.ts"
+import type { Footprint, StateMachine } from "../../service/StateMachine.ts"
+import * as Proposal from "../../wire/Proposal.ts"
+import type { Bounds } from "../Bounds.ts"
 
 /** Maximum number of entries that one read examines. With more, every key counts as touched. */
 export const EXAMINED_ENTRIES = 1_024

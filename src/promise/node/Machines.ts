@@ -1,11 +1,11 @@
 /** Opens a state machine of an application without Effect (machine/). */
 import { Layer, Struct } from "effect"
-import * as MachineLayers from "../../machine/MachineLayers.js"
-import * as Opening from "../Opening.js"
-import type { MemoryOptions, Waiting } from "../OpenOptions.js"
-import type { MachineDefinition, MachineOptions, OpenMachine } from "../PromiseMachine.js"
-import { machineOf, start } from "./MachineCalls.js"
-import * as NodeLayers from "./NodeLayers.js"
+import * as MachineLayers from "../../machine/MachineLayers.ts"
+import * as Opening from "../Opening.ts"
+import type { MemoryOptions, Waiting } from "../OpenOptions.ts"
+import type { MachineDefinition, MachineOptions, OpenMachine } from "../PromiseMachine.ts"
+import { machineOf, start } from "./MachineCalls.ts"
+import * as NodeLayers from "./NodeLayers.ts"
 
 export const openMachine = async <State, Command, Answer, Part>(
   definition: MachineDefinition<State, Command, Answer, Part>,

@@ -1,15 +1,15 @@
 /** Makes the layer of a node from the options of an application without Effect. */
 import { Clock, Effect, Layer, Result } from "effect"
-import { Invalid } from "../../cache/CacheError.js"
-import * as MemoryNode from "../../cache/node/MemoryNode.js"
-import * as NodeOptions from "../../live/NodeOptions.js"
-import type { Entrance } from "../../live/options/OptionCheck.js"
-import { check } from "../../live/options/OptionCheck.js"
-import * as OptionTable from "../../live/options/OptionTable.js"
-import type * as Calls from "../Calls.js"
-import { orThrow } from "../Calls.js"
-import { logTo } from "../Opening.js"
-import type { MemoryOptions } from "../OpenOptions.js"
+import { Invalid } from "../../cache/CacheError.ts"
+import * as MemoryNode from "../../cache/node/MemoryNode.ts"
+import * as NodeOptions from "../../live/NodeOptions.ts"
+import type { Entrance } from "../../live/options/OptionCheck.ts"
+import { check } from "../../live/options/OptionCheck.ts"
+import * as OptionTable from "../../live/options/OptionTable.ts"
+import type * as Calls from "../Calls.ts"
+import { orThrow } from "../Calls.ts"
+import { logTo } from "../Opening.ts"
+import type { MemoryOptions } from "../OpenOptions.ts"
 
 /** Throws if the options of a node are wrong. */
 export const validate = (given: unknown, entrance: Entrance): NodeOptions.Valid =>

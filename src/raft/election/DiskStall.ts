@@ -2,9 +2,9 @@
  * How long a node waits for its own disk before it starts no elections, or steps down as the
  * leader. These times affect only availability. The safety rule is in Durability.ts.
  */
-import { PATIENCE_TIMEOUTS } from "../Limits.js"
-import type { State } from "../State.js"
-import * as Quorum from "./Quorum.js"
+import { PATIENCE_TIMEOUTS } from "../Limits.ts"
+import type { State } from "../State.ts"
+import * as Quorum from "./Quorum.ts"
 
 /**
  * The tick from which the disk counts as stalled: one election timeout after the oldest pending

@@ -4,8 +4,8 @@
  * majority of both sets of voters (thesis 4.3). An empty set agrees to everything, so callers need
  * not check whether the configuration is joint (as in etcd's quorum package).
  */
-import type { Configuration } from "../Configuration.js"
-import type { NodeId } from "../Event.js"
+import type { Configuration } from "../Configuration.ts"
+import type { NodeId } from "../Event.ts"
 
 /** The part of a configuration that majorities depend on. */
 export type Voters = Pick<Configuration, "voters" | "outgoing">

@@ -14,15 +14,15 @@
  * node with the most up-to-date log wins, and every committed entry that is still on any disk is
  * kept.
  */
-import * as EntryId from "../EntryId.js"
-import type { NodeId } from "../Event.js"
-import * as Log from "../Log.js"
-import type { RejoinRequest, RejoinResponse } from "../Message.js"
-import * as Progresses from "../replication/Progress.js"
-import * as Replication from "../replication/Replication.js"
-import type { Draft, Step } from "../Step.js"
-import * as Steps from "../Step.js"
-import type { Vote } from "./Quorum.js"
+import * as EntryId from "../EntryId.ts"
+import type { NodeId } from "../Event.ts"
+import * as Log from "../Log.ts"
+import type { RejoinRequest, RejoinResponse } from "../Message.ts"
+import * as Progresses from "../replication/Progress.ts"
+import * as Replication from "../replication/Replication.ts"
+import type { Draft, Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
+import type { Vote } from "./Quorum.ts"
 
 /**
  * The kind of vote that this node can grant now: a full one, or a conditional one while it may lack

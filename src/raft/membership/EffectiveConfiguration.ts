@@ -4,14 +4,14 @@
  * again. Earlier configurations are kept until the log is compacted past them, because a snapshot
  * may be taken as of an entry that is older than the last change.
  */
-import type { Configuration } from "../Configuration.js"
-import * as Configurations from "../Configuration.js"
-import type { Entry } from "../Entry.js"
-import type { Index } from "../EntryId.js"
-import type { Snapshot } from "../snapshots/Snapshot.js"
-import type { State } from "../State.js"
-import type { Draft, Step } from "../Step.js"
-import * as Steps from "../Step.js"
+import type { Configuration } from "../Configuration.ts"
+import * as Configurations from "../Configuration.ts"
+import type { Entry } from "../Entry.ts"
+import type { Index } from "../EntryId.ts"
+import type { Snapshot } from "../snapshots/Snapshot.ts"
+import type { State } from "../State.ts"
+import type { Draft, Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
 
 export type Known = Pick<State, "configuration" | "earlierConfigurations">
 

@@ -4,15 +4,15 @@
  * it receives the log until it holds the configuration that removed it, and is then told that it
  * may shut down.
  */
-import * as Configurations from "../Configuration.js"
-import type { NodeId } from "../Event.js"
-import type { Dismissed } from "../Message.js"
-import type { Progress } from "../replication/Progress.js"
-import * as Progresses from "../replication/Progress.js"
-import * as StepDown from "../replication/StepDown.js"
-import type { Parting } from "../State.js"
-import type { Draft, Step } from "../Step.js"
-import * as Steps from "../Step.js"
+import * as Configurations from "../Configuration.ts"
+import type { NodeId } from "../Event.ts"
+import type { Dismissed } from "../Message.ts"
+import type { Progress } from "../replication/Progress.ts"
+import * as Progresses from "../replication/Progress.ts"
+import * as StepDown from "../replication/StepDown.ts"
+import type { Parting } from "../State.ts"
+import type { Draft, Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
 
 /** Maximum time for which a removed node still receives the log, in election timeouts. */
 export const PARTING_ELECTION_TIMEOUTS = 10

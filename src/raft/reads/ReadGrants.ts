@@ -5,14 +5,14 @@
  * Grants therefore outlast the leadership. A restart forgets them, but is followed by a longer wait
  * (`StepDown.promisedUntil`).
  */
-import * as Configurations from "../Configuration.js"
-import type { Index } from "../EntryId.js"
-import type { NodeId } from "../Event.js"
-import type { ReadLeaseRequest, ReadLeaseReturned } from "../Message.js"
-import type { State } from "../State.js"
-import type { Draft, Step } from "../Step.js"
-import * as Steps from "../Step.js"
-import * as LeaderLease from "./LeaderLease.js"
+import * as Configurations from "../Configuration.ts"
+import type { Index } from "../EntryId.ts"
+import type { NodeId } from "../Event.ts"
+import type { ReadLeaseRequest, ReadLeaseReturned } from "../Message.ts"
+import type { State } from "../State.ts"
+import type { Draft, Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
+import * as LeaderLease from "./LeaderLease.ts"
 
 /** All leases that were granted to one process of a follower. */
 export interface Grant {

@@ -5,16 +5,16 @@
  * Such a follower acknowledges nothing, so the leader's window would stay closed. It sends receipts
  * instead (Congestion.ts). A receipt never counts towards a commit.
  */
-import * as Durability from "../Durability.js"
-import type { NodeId } from "../Event.js"
-import type { Append, HeartbeatResponse } from "../Message.js"
-import type { State } from "../State.js"
-import type { Step } from "../Step.js"
-import * as Steps from "../Step.js"
-import * as Congestion from "./Congestion.js"
-import * as Progresses from "./Progress.js"
-import * as Replication from "./Replication.js"
-import * as Window from "./Window.js"
+import * as Durability from "../Durability.ts"
+import type { NodeId } from "../Event.ts"
+import type { Append, HeartbeatResponse } from "../Message.ts"
+import type { State } from "../State.ts"
+import type { Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
+import * as Congestion from "./Congestion.ts"
+import * as Progresses from "./Progress.ts"
+import * as Replication from "./Replication.ts"
+import * as Window from "./Window.ts"
 
 /** Number of ticks that a write must have waited for its disk to count as late. */
 const LATE_TICKS = 2

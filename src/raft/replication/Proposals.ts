@@ -3,13 +3,13 @@
  * exactly once: with `NotLeader` or `Overloaded` if it is refused here, with `Committed` when its
  * entry is applied, or with `Unknown` if leadership is lost before that (StepDown.ts).
  */
-import type { Entry } from "../Entry.js"
-import * as Entries from "../Entry.js"
-import type { Propose, Ref } from "../Event.js"
-import type { Proposals } from "../State.js"
-import type { Step } from "../Step.js"
-import * as Steps from "../Step.js"
-import * as Replication from "./Replication.js"
+import type { Entry } from "../Entry.ts"
+import * as Entries from "../Entry.ts"
+import type { Propose, Ref } from "../Event.ts"
+import type { Proposals } from "../State.ts"
+import type { Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
+import * as Replication from "./Replication.ts"
 
 /**
  * Longest gap between commands at which the leader still expects more commands. While it expects

@@ -4,18 +4,18 @@
  * snapshot. A follower skips the snapshot if its log already holds the snapshot's last entry. Its
  * log then matches the leader's up to that entry, and later entries are kept.
  */
-import type { EntryId as Id } from "../EntryId.js"
-import type { ChunkStored, NodeId, SnapshotNotReceived, SnapshotReceived } from "../Event.js"
-import * as Log from "../Log.js"
-import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.js"
-import type { SnapshotChunk } from "../Message.js"
-import * as StepDown from "../replication/StepDown.js"
-import type { Incoming } from "../State.js"
-import type { Draft, Step } from "../Step.js"
-import * as Steps from "../Step.js"
-import * as LogCompaction from "./LogCompaction.js"
-import type { Snapshot } from "./Snapshot.js"
-import * as Snapshots from "./Snapshot.js"
+import type { EntryId as Id } from "../EntryId.ts"
+import type { ChunkStored, NodeId, SnapshotNotReceived, SnapshotReceived } from "../Event.ts"
+import * as Log from "../Log.ts"
+import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.ts"
+import type { SnapshotChunk } from "../Message.ts"
+import * as StepDown from "../replication/StepDown.ts"
+import type { Incoming } from "../State.ts"
+import type { Draft, Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
+import * as LogCompaction from "./LogCompaction.ts"
+import type { Snapshot } from "./Snapshot.ts"
+import * as Snapshots from "./Snapshot.ts"
 
 export const chunk = (step: Step, from: NodeId, message: SnapshotChunk): void => {
   StepDown.heardFromLeader(step, from, message.isWaived)

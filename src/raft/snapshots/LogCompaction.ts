@@ -7,19 +7,19 @@
  * A leader postpones its snapshot while a follower that was far behind catches up. If it takes one
  * all the same, it may keep what that follower needs (Retention.ts).
  */
-import type { EntryId as Id, Index } from "../EntryId.js"
-import * as EntryId from "../EntryId.js"
-import type { SnapshotNotTaken, SnapshotTaken, WantSnapshot } from "../Event.js"
-import * as Log from "../Log.js"
-import * as LogTail from "../LogTail.js"
-import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.js"
-import type { Snapshotting, State } from "../State.js"
-import type { Draft, Step } from "../Step.js"
-import * as Steps from "../Step.js"
-import * as Retention from "./Retention.js"
-import * as SnapshotHold from "./SnapshotHold.js"
-import * as SnapshotSending from "./SnapshotSending.js"
-import { WORK_PER_BYTE } from "./SnapshotState.js"
+import type { EntryId as Id, Index } from "../EntryId.ts"
+import * as EntryId from "../EntryId.ts"
+import type { SnapshotNotTaken, SnapshotTaken, WantSnapshot } from "../Event.ts"
+import * as Log from "../Log.ts"
+import * as LogTail from "../LogTail.ts"
+import * as EffectiveConfiguration from "../membership/EffectiveConfiguration.ts"
+import type { Snapshotting, State } from "../State.ts"
+import type { Draft, Step } from "../Step.ts"
+import * as Steps from "../Step.ts"
+import * as Retention from "./Retention.ts"
+import * as SnapshotHold from "./SnapshotHold.ts"
+import * as SnapshotSending from "./SnapshotSending.ts"
+import { WORK_PER_BYTE } from "./SnapshotState.ts"
 
 const RETRY_DOUBLINGS_LIMIT = 6
 

@@ -3,13 +3,13 @@
  * entries that they lack, and an older snapshot that they are receiving. Otherwise each snapshot
  * would make them begin again. `Limits.retentionFactor` bounds the disk that this takes.
  */
-import type { Index } from "../EntryId.js"
-import type { Limits } from "../Limits.js"
-import { LOG_SHARE } from "../Limits.js"
-import * as Log from "../Log.js"
-import type { Progress } from "../replication/Progress.js"
-import type { State } from "../State.js"
-import type { Snapshot } from "./Snapshot.js"
+import type { Index } from "../EntryId.ts"
+import type { Limits } from "../Limits.ts"
+import { LOG_SHARE } from "../Limits.ts"
+import * as Log from "../Log.ts"
+import type { Progress } from "../replication/Progress.ts"
+import type { State } from "../State.ts"
+import type { Snapshot } from "./Snapshot.ts"
 
 /**
  * Number of election timeouts without an answer after which a follower counts as gone. One long

@@ -3,10 +3,10 @@
  * of one committed entry. The core knows only this description of it. The data is read and written
  * outside the core (node/SnapshotWorker.ts).
  */
-import type { Configuration } from "../Configuration.js"
-import * as Configurations from "../Configuration.js"
-import type { EntryId } from "../EntryId.js"
-import * as EntryIds from "../EntryId.js"
+import type { Configuration } from "../Configuration.ts"
+import * as Configurations from "../Configuration.ts"
+import type { EntryId } from "../EntryId.ts"
+import * as EntryIds from "../EntryId.ts"
 
 /** The description of a snapshot. */
 export interface Snapshot {

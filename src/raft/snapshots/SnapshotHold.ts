@@ -1,8 +1,8 @@
 /** Keeps the entries before an `Applied.hold` replayable, by postponing automatic snapshots. */
-import type { SnapshotHold } from "../Event.js"
-import type { Draft } from "../Step.js"
-import type { Hold, Snapshotting } from "./SnapshotState.js"
-import { WORK_PER_BYTE } from "./SnapshotState.js"
+import type { SnapshotHold } from "../Event.ts"
+import type { Draft } from "../Step.ts"
+import type { Hold, Snapshotting } from "./SnapshotState.ts"
+import { WORK_PER_BYTE } from "./SnapshotState.ts"
 
 /** The size of the log at which the hold ends. */
 const endBytes = ({ logBytes, reservedBytes = [] }: Hold): number =>

@@ -2,10 +2,10 @@
  * The state of a node's snapshots: the latest one (a restart begins with it), the one that is being
  * taken, and the one that is being received from a leader.
  */
-import type { EntryId, Index, Term } from "../EntryId.js"
-import type { Ref, SnapshotHold } from "../Event.js"
-import type { Retained } from "./Retention.js"
-import type { Snapshot } from "./Snapshot.js"
+import type { EntryId, Index, Term } from "../EntryId.ts"
+import type { Ref, SnapshotHold } from "../Event.ts"
+import type { Retained } from "./Retention.ts"
+import type { Snapshot } from "./Snapshot.ts"
 
 /**
  * Entries count as at least one byte of the log's growth for this much work of the state machine.

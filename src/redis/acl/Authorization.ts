@@ -4,11 +4,11 @@
  * at EXEC and before it runs or enters the log. A read or a local command is checked again when it
  * runs.
  */
-import { wouldListHiddenKeys } from "../../kv/acl/Denials.js"
-import * as Permissions from "../../kv/acl/Permissions.js"
-import type { Client, Runnable, Words } from "../commands/Command.js"
-import * as Commands from "../commands/Commands.js"
-import * as Denials from "./Denials.js"
+import { wouldListHiddenKeys } from "../../kv/acl/Denials.ts"
+import * as Permissions from "../../kv/acl/Permissions.ts"
+import type { Client, Runnable, Words } from "../commands/Command.ts"
+import * as Commands from "../commands/Commands.ts"
+import * as Denials from "./Denials.ts"
 
 /** Returns the error to reply if the client's user may not send this request. */
 export const refusalOf = (

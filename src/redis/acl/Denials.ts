@@ -2,9 +2,9 @@
  * Decides whether permissions allow a request of a client. Adds to kv/acl/Denials.ts what concerns
  * only the commands that a node answers by itself.
  */
-import * as Denials from "../../kv/acl/Denials.js"
-import type { Permissions } from "../../kv/acl/Permissions.js"
-import type { Runnable, Words } from "../commands/Command.js"
+import * as Denials from "../../kv/acl/Denials.ts"
+import type { Permissions } from "../../kv/acl/Permissions.ts"
+import type { Runnable, Words } from "../commands/Command.ts"
 
 /** `AllKeys`: the command reads all keys, and the user may not. */
 export type Denial = Denials.Denial | { readonly _tag: "AllKeys"; readonly command: string }

@@ -3,10 +3,10 @@
  * user, and when ACL LOAD or SIGHUP replaces the users.
  */
 import { Effect } from "effect"
-import * as Permissions from "../../kv/acl/Permissions.js"
-import type { Client, Server } from "../commands/Command.js"
-import * as Subscriptions from "../state/Subscriptions.js"
-import * as Users from "../state/Users.js"
+import * as Permissions from "../../kv/acl/Permissions.ts"
+import type { Client, Server } from "../commands/Command.ts"
+import * as Subscriptions from "../state/Subscriptions.ts"
+import * as Users from "../state/Users.ts"
 
 /** Whether the client has a subscription that it could not make with these permissions. */
 const losesSubscription = ({ subscribed }: Client, permissions: Permissions.Permissions) =>

@@ -3,13 +3,13 @@
  * https://redis.io/docs/latest/operate/oss_and_stack/management/security/acl/#acl-rules. Rules
  * apply from left to right, to a user who may do nothing at first.
  */
-import { PatternList } from "../../kv/acl/PatternList.js"
-import type { Granted } from "../../kv/acl/Permissions.js"
-import * as Permissions from "../../kv/acl/Permissions.js"
-import type { RedisCommand } from "../commands/Command.js"
-import { CATEGORIES, categoriesOf } from "../commands/CommandInfo.js"
-import * as Commands from "../commands/Commands.js"
-import * as Unsupported from "../commands/Unsupported.js"
+import { PatternList } from "../../kv/acl/PatternList.ts"
+import type { Granted } from "../../kv/acl/Permissions.ts"
+import * as Permissions from "../../kv/acl/Permissions.ts"
+import type { RedisCommand } from "../commands/Command.ts"
+import { CATEGORIES, categoriesOf } from "../commands/CommandInfo.ts"
+import * as Commands from "../commands/Commands.ts"
+import * as Unsupported from "../commands/Unsupported.ts"
 
 /** Maximum number of key patterns of one user, and of channel patterns. */
 export const PATTERNS_LIMIT = 1_000

@@ -4,11 +4,11 @@
  * lines, and lines that begin with "#", are ignored. One wrong line makes the whole file invalid.
  */
 import { Effect, Semaphore } from "effect"
-import type { Grant } from "../../kv/acl/Permissions.js"
-import * as InputFile from "../../live/InputFile.js"
-import * as PasswordHash from "../state/PasswordHash.js"
-import * as Users from "../state/Users.js"
-import * as Rules from "./Rules.js"
+import type { Grant } from "../../kv/acl/Permissions.ts"
+import * as InputFile from "../../live/InputFile.ts"
+import * as PasswordHash from "../state/PasswordHash.ts"
+import * as Users from "../state/Users.ts"
+import * as Rules from "./Rules.ts"
 
 export interface Sources {
   readonly usersFile?: string | undefined

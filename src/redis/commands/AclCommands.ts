@@ -3,13 +3,13 @@
  * changes users (acl/UsersFile.ts), so there is no ACL SETUSER.
  */
 import { Effect } from "effect"
-import type { Writer } from "../../wire/RespReply.js"
-import * as Denials from "../acl/Denials.js"
-import * as Login from "../acl/Login.js"
-import * as Users from "../state/Users.js"
-import type { RedisCommand, Run, Task } from "./Command.js"
-import { container, entriesOf, quotable, subcommandSyntaxError, textOf } from "./Command.js"
-import { CATEGORIES, categoriesOf } from "./CommandInfo.js"
+import type { Writer } from "../../wire/RespReply.ts"
+import * as Denials from "../acl/Denials.ts"
+import * as Login from "../acl/Login.ts"
+import * as Users from "../state/Users.ts"
+import type { RedisCommand, Run, Task } from "./Command.ts"
+import { container, entriesOf, quotable, subcommandSyntaxError, textOf } from "./Command.ts"
+import { CATEGORIES, categoriesOf } from "./CommandInfo.ts"
 
 /** The commands of the server (Commands.ts), which include those of this file. */
 interface Registry {

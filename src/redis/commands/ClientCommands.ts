@@ -2,13 +2,13 @@
  * `CLIENT`: sets and shows the properties of the client's own connection, and lists and closes the
  * connections of this node.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Steps from "../../base/Steps.js"
-import type { Writer } from "../../wire/RespReply.js"
-import { shownName } from "../state/ConnectedClient.js"
-import * as Subscriptions from "../state/Subscriptions.js"
-import { INVALID_NAME } from "./Authentication.js"
-import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import { shownName } from "../state/ConnectedClient.ts"
+import * as Subscriptions from "../state/Subscriptions.ts"
+import { INVALID_NAME } from "./Authentication.ts"
+import type { Client, RedisCommand, Run, Server, Words } from "./Command.ts"
 import {
   container,
   entriesOf,
@@ -20,8 +20,8 @@ import {
   subcommandSyntaxError,
   SYNTAX_ERROR,
   textOf
-} from "./Command.js"
-import * as TrackingCommands from "./TrackingCommands.js"
+} from "./Command.ts"
+import * as TrackingCommands from "./TrackingCommands.ts"
 
 /** Maximum number of characters of an invalid argument that an error quotes, as in Redis. */
 const QUOTED_CHARACTERS = 128

@@ -1,11 +1,11 @@
 /**
  * Writes the description of a command for `COMMAND DOCS`, which people and tools read.
  */
-import type { Argument } from "../../kv/commands/Syntax.js"
-import * as Syntax from "../../kv/commands/Syntax.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { RedisCommand } from "./Command.js"
-import { keySpecificationsOf } from "./CommandInfo.js"
+import type { Argument } from "../../kv/commands/Syntax.ts"
+import * as Syntax from "../../kv/commands/Syntax.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import type { RedisCommand } from "./Command.ts"
+import { keySpecificationsOf } from "./CommandInfo.ts"
 
 /**
  * Counter for the `key_spec_index` of a command's key arguments. The arguments get 0, 1, 2 and so

@@ -3,11 +3,11 @@
  * specifications repeat the same information, because old and new clients read different ones. All
  * are derived from the definition of the command (Command.ts).
  */
-import type { Keys, MovableKeys } from "../../contract/KeyPositions.js"
-import { NO_KEYS } from "../../contract/KeyPositions.js"
-import type { Description } from "../../kv/commands/Description.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { RedisCommand } from "./Command.js"
+import type { Keys, MovableKeys } from "../../contract/KeyPositions.ts"
+import { NO_KEYS } from "../../contract/KeyPositions.ts"
+import type { Description } from "../../kv/commands/Description.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import type { RedisCommand } from "./Command.ts"
 
 /** All ACL categories, in Redis's order. */
 export const CATEGORIES: ReadonlyArray<string> = [

@@ -3,13 +3,13 @@
  * those settings of Redis that apply to this server. Some of them can be changed while the node
  * runs.
  */
-import type { Steps } from "../../base/Steps.js"
-import type { Writer } from "../../wire/RespReply.js"
-import * as ServerSettings from "../state/ServerSettings.js"
-import * as Settings from "../state/Settings.js"
-import * as Totals from "../state/Totals.js"
-import type { Client, RedisCommand, Run, Server, Words } from "./Command.js"
-import { concealing, container, entriesOf, textOf } from "./Command.js"
+import type { Steps } from "../../base/Steps.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import * as ServerSettings from "../state/ServerSettings.ts"
+import * as Settings from "../state/Settings.ts"
+import * as Totals from "../state/Totals.ts"
+import type { Client, RedisCommand, Run, Server, Words } from "./Command.ts"
+import { concealing, container, entriesOf, textOf } from "./Command.ts"
 
 function* get(words: Words, out: Writer, client: Client, server: Server): Steps {
   const found = yield* Settings.matching(ServerSettings.make(server, client), words.slice(2))

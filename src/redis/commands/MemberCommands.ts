@@ -3,16 +3,16 @@
  * any of its nodes. The leader carries out a change, whichever node receives the command.
  */
 import { Result } from "effect"
-import * as TypedText from "../../live/options/TypedText.js"
-import * as HostName from "../../live/tcp/HostName.js"
-import type { Membership, MembershipOutcome, Refused, Status } from "../../node/Node.js"
-import * as MembershipRefusals from "../../node/requests/MembershipRefusals.js"
-import type { Change } from "../../node/requests/Memberships.js"
-import type { NewMember } from "../../raft/Event.js"
-import * as Members from "../../service/Members.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { RedisCommand, Run, Server, Words, WriteReply } from "./Command.js"
-import { concealing, entriesOf, matches, NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from "./Command.js"
+import * as TypedText from "../../live/options/TypedText.ts"
+import * as HostName from "../../live/tcp/HostName.ts"
+import type { Membership, MembershipOutcome, Refused, Status } from "../../node/Node.ts"
+import * as MembershipRefusals from "../../node/requests/MembershipRefusals.ts"
+import type { Change } from "../../node/requests/Memberships.ts"
+import type { NewMember } from "../../raft/Event.ts"
+import * as Members from "../../service/Members.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import type { RedisCommand, Run, Server, Words, WriteReply } from "./Command.ts"
+import { concealing, entriesOf, matches, NOT_AN_INTEGER, SYNTAX_ERROR, textOf } from "./Command.ts"
 
 const members: Run = (_words, out, _client, server) => {
   const status = server.status()

@@ -2,9 +2,9 @@
  * `MEMORY`: the size of the keys, by the estimate that eviction uses (kv/values/Size.ts), and the
  * memory of the process.
  */
-import type { RedisCommand, Run, Server } from "./Command.js"
-import { container, entriesOf } from "./Command.js"
-import { subcommandsOf } from "./DataCommands.js"
+import type { RedisCommand, Run, Server } from "./Command.ts"
+import { container, entriesOf } from "./Command.ts"
+import { subcommandsOf } from "./DataCommands.ts"
 
 const describe = ({ store }: Server): string => {
   const { memory: { limitBytes }, usedBytes } = store

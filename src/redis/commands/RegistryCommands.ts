@@ -1,15 +1,15 @@
 /**
  * `COMMAND`: describes the commands of this server, from the registry (Commands.ts).
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Pattern from "../../base/bytes/Pattern.js"
-import * as Steps from "../../base/Steps.js"
-import { indexesOf, namesKeys } from "../../contract/KeyPositions.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { Description, RedisCommand, Run, Words } from "./Command.js"
-import { entriesOf, fits, matches, SYNTAX_ERROR, withHelp } from "./Command.js"
-import * as CommandDocs from "./CommandDocs.js"
-import * as CommandInfo from "./CommandInfo.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import * as Pattern from "../../base/bytes/Pattern.ts"
+import * as Steps from "../../base/Steps.ts"
+import { indexesOf, namesKeys } from "../../contract/KeyPositions.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import type { Description, RedisCommand, Run, Words } from "./Command.ts"
+import { entriesOf, fits, matches, SYNTAX_ERROR, withHelp } from "./Command.ts"
+import * as CommandDocs from "./CommandDocs.ts"
+import * as CommandInfo from "./CommandInfo.ts"
 
 type All = () => ReadonlyArray<RedisCommand>
 

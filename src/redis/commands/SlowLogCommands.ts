@@ -1,12 +1,12 @@
 /**
  * `SLOWLOG`: the slowest requests of the node that receives the command.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Steps from "../../base/Steps.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { Entry } from "../state/SlowLog.js"
-import type { RedisCommand, Run } from "./Command.js"
-import { container, entriesOf, subcommandSyntaxError } from "./Command.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import type { Entry } from "../state/SlowLog.ts"
+import type { RedisCommand, Run } from "./Command.ts"
+import { container, entriesOf, subcommandSyntaxError } from "./Command.ts"
 
 /** Number of entries that SLOWLOG GET returns by default, as in Redis. */
 const SHOWN_ENTRIES = 10

@@ -8,13 +8,13 @@
  * a restart. If the node cannot find out how far it is behind, because there is no leader, the
  * subscription begins nevertheless. A later write ends the wait (WaitingSubscriptions.ts).
  */
-import * as Pattern from "../../base/bytes/Pattern.js"
-import * as Steps from "../../base/Steps.js"
-import type { Parser } from "../../wire/Resp.js"
-import type { Writer } from "../../wire/RespReply.js"
-import * as Subscriptions from "../state/Subscriptions.js"
-import type { Client, RedisCommand, Run, Runnable } from "./Command.js"
-import { container, entriesOf, subcommandSyntaxError, textOf } from "./Command.js"
+import * as Pattern from "../../base/bytes/Pattern.ts"
+import * as Steps from "../../base/Steps.ts"
+import type { Parser } from "../../wire/Resp.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import * as Subscriptions from "../state/Subscriptions.ts"
+import type { Client, RedisCommand, Run, Runnable } from "./Command.ts"
+import { container, entriesOf, subcommandSyntaxError, textOf } from "./Command.ts"
 
 const confirm = (out: Writer, verb: string, name: string | undefined, count: number): void => {
   out.push(3)

@@ -3,11 +3,11 @@
  * server has no latency samples, so there is nothing to show or to delete. The replies have the
  * format of Redis.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import type { SyncedCopies } from "../../node/SyncedCopies.js"
-import type { Writer } from "../../wire/RespReply.js"
-import type { RedisCommand, Run, Task, Words } from "./Command.js"
-import { container, entriesOf, NOT_AN_INTEGER } from "./Command.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import type { SyncedCopies } from "../../node/SyncedCopies.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import type { RedisCommand, Run, Task, Words } from "./Command.ts"
+import { container, entriesOf, NOT_AN_INTEGER } from "./Command.ts"
 
 const EVERY_NODE = ["request_policy:all_nodes"] as const
 const EVERY_SHARD = ["request_policy:all_shards"] as const

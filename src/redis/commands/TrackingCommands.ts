@@ -3,11 +3,11 @@
  * it is notified of, and reads these settings. Arguments, options, replies and errors are those of
  * Redis 7.0.
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Key from "../../contract/Key.js"
-import type { Mode } from "../state/ClientCaching.js"
-import type { Client, Local, Run, Server, Words } from "./Command.js"
-import { entriesOf, matches, NOT_AN_INTEGER, quotable, SYNTAX_ERROR } from "./Command.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Key from "../../contract/Key.ts"
+import type { Mode } from "../state/ClientCaching.ts"
+import type { Client, Local, Run, Server, Words } from "./Command.ts"
+import { entriesOf, matches, NOT_AN_INTEGER, quotable, SYNTAX_ERROR } from "./Command.ts"
 
 const SECOND_REDIRECT = "ERR A client can only redirect to a single other client"
 const NO_SUCH_REDIRECT = "ERR The client ID you want redirect to does not exist"

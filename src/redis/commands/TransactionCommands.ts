@@ -3,8 +3,8 @@
  * `COMMAND`. What these commands do depends on earlier requests of the same connection, so
  * Transaction.ts executes them.
  */
-import type { RedisCommand } from "./Command.js"
-import { entriesOf, ok } from "./Command.js"
+import type { RedisCommand } from "./Command.ts"
+import { entriesOf, ok } from "./Command.ts"
 
 const { local } = entriesOf({
   group: "transactions",

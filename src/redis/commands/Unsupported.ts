@@ -3,7 +3,7 @@
  * error says what is missing, so that users do not look for a typing mistake. The page
  * docs/redis-commands.md has the same list.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
 
 export interface Family {
   /** Completes the error message: "ERR PFDEBUG is not supported: ...". */

@@ -2,7 +2,7 @@
  * Counts requests by command and error replies by code, since the start of the server or the last
  * CONFIG RESETSTAT. Counting a request allocates nothing, except for the first of its command.
  */
-import { Histogram } from "../../base/Histogram.js"
+import { Histogram } from "../../base/Histogram.ts"
 
 /** Maximum number of error codes that are counted apart. Further ones count as `OTHER_CODE`. */
 export const CODES_LIMIT = 128

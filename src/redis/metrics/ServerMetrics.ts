@@ -2,12 +2,12 @@
  * The metrics that a Redis server adds to those of its node (live/metrics). In `INFO` they have the
  * names that tools and client libraries look for. Fields of Redis that do not apply are omitted.
  */
-import type { Row, Table } from "../../live/metrics/Metric.js"
-import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Metric.js"
-import type { Client, Server } from "../commands/Command.js"
-import { seesCluster } from "../state/ConnectedClient.js"
-import * as MemberRoles from "../state/MemberRoles.js"
-import type { Calls } from "./CommandStats.js"
+import type { Row, Table } from "../../live/metrics/Metric.ts"
+import { counter, decimals, gauge, group, histogram, text } from "../../live/metrics/Metric.ts"
+import type { Client, Server } from "../commands/Command.ts"
+import { seesCluster } from "../state/ConnectedClient.ts"
+import * as MemberRoles from "../state/MemberRoles.ts"
+import type { Calls } from "./CommandStats.ts"
 
 /**
  * The version of Redis whose commands this server has. Libraries choose their features by it:

@@ -1,8 +1,8 @@
 /** Lets operators see a request: in the metrics of INFO, in MONITOR and in the slow log. */
-import type { Client, Runnable, Server, Words } from "../commands/Command.js"
-import * as ClientLink from "./ClientLink.js"
-import * as Requests from "./Request.js"
-import type { Waiting } from "./UnansweredRequests.js"
+import type { Client, Runnable, Server, Words } from "../commands/Command.ts"
+import * as ClientLink from "./ClientLink.ts"
+import * as Requests from "./Request.ts"
+import type { Waiting } from "./UnansweredRequests.ts"
 
 /** The link accounts for the requests within a batch instead. */
 const isBatch = (name: string | undefined, words: Words): boolean =>

@@ -2,13 +2,13 @@
  * A blocking command on a connection: makes it a waiter of the node (access/waiters/Waiters.ts),
  * and turns the end of the wait into a reply.
  */
-import type * as Waiters from "../../access/waiters/Waiters.js"
-import { canMakeRoom } from "../../kv/store/Eviction.js"
-import * as Authorization from "../acl/Authorization.js"
-import type { Client, Read, Server, WriteReply } from "../commands/Command.js"
-import { keysOf } from "../commands/DataCommands.js"
-import type { Outcome } from "./PendingReply.js"
-import type { WaitRequest } from "./Request.js"
+import type * as Waiters from "../../access/waiters/Waiters.ts"
+import { canMakeRoom } from "../../kv/store/Eviction.ts"
+import * as Authorization from "../acl/Authorization.ts"
+import type { Client, Read, Server, WriteReply } from "../commands/Command.ts"
+import { keysOf } from "../commands/DataCommands.ts"
+import type { Outcome } from "./PendingReply.ts"
+import type { WaitRequest } from "./Request.ts"
 
 export interface Host {
   readonly client: Client

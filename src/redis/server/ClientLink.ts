@@ -3,16 +3,16 @@
  * Redis port. Its arguments, joined, are a batch of requests. It has no reply of its own. Batches
  * of replies follow as push messages of one item, whenever the connection has room.
  */
-import * as Protocol from "../../connect/Protocol.js"
-import { ClientConnection } from "../../connect/server/ClientConnection.js"
-import * as Members from "../../service/Members.js"
-import type { Writer } from "../../wire/RespReply.js"
-import * as ScriptSettings from "../acl/ScriptSettings.js"
-import type { Client, Local, Run, Server } from "../commands/Command.js"
-import { concealing } from "../commands/Command.js"
-import * as MemberRoles from "../state/MemberRoles.js"
-import * as LinkAccounting from "./LinkAccounting.js"
-import type { Output } from "./Output.js"
+import * as Protocol from "../../connect/Protocol.ts"
+import { ClientConnection } from "../../connect/server/ClientConnection.ts"
+import * as Members from "../../service/Members.ts"
+import type { Writer } from "../../wire/RespReply.ts"
+import * as ScriptSettings from "../acl/ScriptSettings.ts"
+import type { Client, Local, Run, Server } from "../commands/Command.ts"
+import { concealing } from "../commands/Command.ts"
+import * as MemberRoles from "../state/MemberRoles.ts"
+import * as LinkAccounting from "./LinkAccounting.ts"
+import type { Output } from "./Output.ts"
 
 const MALFORMED = "ERR RAFT LINK takes the requests of connect() in the package raftcache"
 

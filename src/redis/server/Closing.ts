@@ -1,10 +1,10 @@
 /** The graceful shutdown of the Redis server (docs/operations.md#graceful-shutdown-and-restart). */
 import { Clock, Deferred, Effect, Exit, Option } from "effect"
-import { monotonicMillis } from "../../service/MonotonicTime.js"
-import { CLOSE_GRACE_MILLIS, LINGER_MILLIS } from "../../service/RedisServer.js"
-import type { Bound } from "../../service/Socket.js"
-import type { Connection } from "./Connection.js"
-import type { Shared } from "./ServerContext.js"
+import { monotonicMillis } from "../../service/MonotonicTime.ts"
+import { CLOSE_GRACE_MILLIS, LINGER_MILLIS } from "../../service/RedisServer.ts"
+import type { Bound } from "../../service/Socket.ts"
+import type { Connection } from "./Connection.ts"
+import type { Shared } from "./ServerContext.ts"
 
 /**
  * How long a closing server serves on after a blocking command has taken an item. Celery and RQ

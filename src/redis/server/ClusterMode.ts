@@ -3,9 +3,9 @@
  * cluster support. Some clients treat any server that answers these commands as a cluster, and then
  * require all keys of a command to be in one slot.
  */
-import type { Runnable, Words } from "../commands/Command.js"
-import { entriesOf, matches } from "../commands/Command.js"
-import * as Unsupported from "../commands/Unsupported.js"
+import type { Runnable, Words } from "../commands/Command.ts"
+import { entriesOf, matches } from "../commands/Command.ts"
+import * as Unsupported from "../commands/Unsupported.ts"
 
 const { local } = entriesOf({ group: "cluster", flags: ["stale"] })
 

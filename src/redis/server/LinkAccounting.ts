@@ -1,10 +1,10 @@
 /** Lets operators see the calls of `connect` as Accounting.ts lets them see commands. */
-import type { Told } from "../../connect/Protocol.js"
-import type { Account } from "../../connect/server/ClientConnection.js"
-import * as Command from "../../contract/Command.js"
-import type { Client, Server, Words } from "../commands/Command.js"
-import type { Shown } from "../state/SlowLog.js"
-import { REFUSALS, UNKNOWN_OUTCOME } from "./Refusals.js"
+import type { Told } from "../../connect/Protocol.ts"
+import type { Account } from "../../connect/server/ClientConnection.ts"
+import * as Command from "../../contract/Command.ts"
+import type { Client, Server, Words } from "../commands/Command.ts"
+import type { Shown } from "../state/SlowLog.ts"
+import { REFUSALS, UNKNOWN_OUTCOME } from "./Refusals.ts"
 
 const [MULTI, EXEC] = [Command.words("MULTI"), Command.words("EXEC")]
 

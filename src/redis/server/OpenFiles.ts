@@ -5,8 +5,8 @@
  */
 import { Effect } from "effect"
 import * as FileSystem from "node:fs"
-import { UNIDENTIFIED_LIMIT } from "../../live/tcp/TcpListener.js"
-import { MEMBERS_LIMIT } from "../../service/Members.js"
+import { UNIDENTIFIED_LIMIT } from "../../live/tcp/TcpListener.ts"
+import { MEMBERS_LIMIT } from "../../service/Members.ts"
 
 /**
  * Number of files reserved for the data folder: the log, snapshots that are written, sent and

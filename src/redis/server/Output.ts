@@ -5,14 +5,14 @@
  * reads, and in time slices that leave time for other connections (TimeSlices.ts). Push messages
  * that arrive meanwhile are written after that reply.
  */
-import * as Slab from "../../base/bytes/Slab.js"
-import type { Steps } from "../../base/Steps.js"
-import type { Socket } from "../../service/Socket.js"
-import * as RespReply from "../../wire/RespReply.js"
-import type { WriteReply } from "../commands/Command.js"
-import { PushQueue } from "./PushQueue.js"
-import type { Shared } from "./ServerContext.js"
-import { OUTPUT_LIMIT_BYTES, PUSHED_LIMIT_BYTES } from "./ServerContext.js"
+import * as Slab from "../../base/bytes/Slab.ts"
+import type { Steps } from "../../base/Steps.ts"
+import type { Socket } from "../../service/Socket.ts"
+import * as RespReply from "../../wire/RespReply.ts"
+import type { WriteReply } from "../commands/Command.ts"
+import { PushQueue } from "./PushQueue.ts"
+import type { Shared } from "./ServerContext.ts"
+import { OUTPUT_LIMIT_BYTES, PUSHED_LIMIT_BYTES } from "./ServerContext.ts"
 
 /** About what V8 takes for a push message in the queue, and for a write that waits in a socket. */
 const PUSH_BYTES = 100

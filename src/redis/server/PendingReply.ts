@@ -3,11 +3,11 @@
  * the result of a task (Command.ts), or the node's confirmation that its state is current
  * enough for a read. Reads that wait for the same confirmation share one pending reply.
  */
-import type { Steps } from "../../base/Steps.js"
-import type { DeferredReply } from "../../contract/replies/DeferredReply.js"
-import type { ScriptReads } from "../../kv/store/ScriptReads.js"
-import type { ReadMode, ReadOutcome, WriteOutcome } from "../../node/Node.js"
-import type { Writer } from "../../wire/RespReply.js"
+import type { Steps } from "../../base/Steps.ts"
+import type { DeferredReply } from "../../contract/replies/DeferredReply.ts"
+import type { ScriptReads } from "../../kv/store/ScriptReads.ts"
+import type { ReadMode, ReadOutcome, WriteOutcome } from "../../node/Node.ts"
+import type { Writer } from "../../wire/RespReply.ts"
 
 export interface PendingReply {
   /** Undefined while the reply is pending. */

@@ -2,9 +2,9 @@
  * The RESP push messages of a connection, in order. They are numbered, so that a pending reply can
  * say how many of them must be written before it.
  */
-import type { Writer } from "../../wire/RespReply.js"
-import type { WriteReply } from "../commands/Command.js"
-import { PUSHED_LIMIT_BYTES } from "./ServerContext.js"
+import type { Writer } from "../../wire/RespReply.ts"
+import type { WriteReply } from "../commands/Command.ts"
+import { PUSHED_LIMIT_BYTES } from "./ServerContext.ts"
 
 export class PushQueue {
   /**

@@ -2,8 +2,8 @@
  * Error replies for requests that were not executed, or whose outcome is unknown. Clients decide by
  * the first word whether to try again.
  */
-import type { Refused } from "../../node/Node.js"
-import { explain } from "../../service/RequestRules.js"
+import type { Refused } from "../../node/Node.ts"
+import { explain } from "../../service/RequestRules.ts"
 
 /**
  * The reply to a write that may or may not have been executed. Clients match this text: never

@@ -1,8 +1,8 @@
 /** Reads the users file and the certificates again on request, as the command does at SIGHUP. */
 import { Context, Effect, Option, type Scope } from "effect"
-import * as Login from "../acl/Login.js"
-import type { Server } from "../commands/Command.js"
-import type { ClientTls } from "../tls/ClientTls.js"
+import * as Login from "../acl/Login.ts"
+import type { Server } from "../commands/Command.ts"
+import type { ClientTls } from "../tls/ClientTls.ts"
 
 /** Only the command provides this: the signals of an application's process are its own. */
 export class ReloadRequests extends Context.Service<ReloadRequests, {

@@ -2,13 +2,13 @@
  * Publishes the messages of Redis Sentinel about a failover. Each node detects the failover itself
  * and notifies its own subscribers. Call the functions that are returned here every `CHECK_MILLIS`.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Endpoint } from "../../service/Endpoints.js"
-import type { Server } from "../commands/Command.js"
-import * as MemberRoles from "../state/MemberRoles.js"
-import * as Leaderless from "./Leaderless.js"
-import type { Shared } from "./ServerContext.js"
-import { CHECK_MILLIS } from "./ServerContext.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Endpoint } from "../../service/Endpoints.ts"
+import type { Server } from "../commands/Command.ts"
+import * as MemberRoles from "../state/MemberRoles.ts"
+import * as Leaderless from "./Leaderless.ts"
+import type { Shared } from "./ServerContext.ts"
+import { CHECK_MILLIS } from "./ServerContext.ts"
 
 const isSame = (one: Endpoint, other: Endpoint): boolean =>
   one.host === other.host && one.port === other.port

@@ -4,7 +4,7 @@
  * in a queue. The queue is processed as background work (service/Background.ts): messages of other
  * nodes and all other requests come first, and snapshots get their share of the time, too.
  */
-import type { EventLoop } from "../../service/EventLoop.js"
+import type { EventLoop } from "../../service/EventLoop.ts"
 
 /** Length of a slice. The work between two calls of `isOver` should take much less time. */
 const SLICE_MILLIS = 2

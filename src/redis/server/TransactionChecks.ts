@@ -1,7 +1,7 @@
 /** Checks the permissions for the commands of a transaction: at EXEC, and after EXEC has waited. */
-import * as Authorization from "../acl/Authorization.js"
-import * as ScriptSettings from "../acl/ScriptSettings.js"
-import type { Client, Runnable, Words } from "../commands/Command.js"
+import * as Authorization from "../acl/Authorization.ts"
+import * as ScriptSettings from "../acl/ScriptSettings.ts"
+import type { Client, Runnable, Words } from "../commands/Command.ts"
 
 const RIGHTS_CHANGED = "NOPERM the permissions of this user have changed while its scripts " +
   "waited. Send the transaction again"

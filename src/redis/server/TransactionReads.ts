@@ -2,12 +2,12 @@
  * The keys that a transaction has read, for client-side caching (Tracking.ts). Keys that a later
  * command of the same transaction may have changed are listed separately.
  */
-import type { Words } from "../../contract/Command.js"
-import type { Key } from "../../contract/Key.js"
-import * as CommandTable from "../../kv/CommandTable.js"
-import type { ScriptReads } from "../../kv/store/ScriptReads.js"
-import { keysOf } from "../commands/DataCommands.js"
-import type { ClientCaching } from "../state/ClientCaching.js"
+import type { Words } from "../../contract/Command.ts"
+import type { Key } from "../../contract/Key.ts"
+import * as CommandTable from "../../kv/CommandTable.ts"
+import type { ScriptReads } from "../../kv/store/ScriptReads.ts"
+import { keysOf } from "../commands/DataCommands.ts"
+import type { ClientCaching } from "../state/ClientCaching.ts"
 
 export class TransactionReads {
   readonly read = new Set<Key>()

@@ -4,8 +4,8 @@
  * share one batch of notifications, so that adding a change to the batch costs the same for one
  * client as for a thousand.
  */
-import type { Key } from "../../contract/Key.js"
-import type { Batch, Change, ClientCaching } from "./ClientCaching.js"
+import type { Key } from "../../contract/Key.ts"
+import type { Batch, Change, ClientCaching } from "./ClientCaching.ts"
 
 interface Group {
   readonly clients: Set<ClientCaching>

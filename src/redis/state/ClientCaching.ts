@@ -6,11 +6,11 @@
  * If the client itself changes a key, it receives the notification after the reply to its command.
  * If another client changes a key, the notification precedes any reply that could show the change.
  */
-import type { Key } from "../../contract/Key.js"
-import * as Permissions from "../../kv/acl/Permissions.js"
-import type { ScriptReads } from "../../kv/store/ScriptReads.js"
-import type { Writer, WriteReply } from "../../wire/RespReply.js"
-import * as Subscriptions from "./Subscriptions.js"
+import type { Key } from "../../contract/Key.ts"
+import * as Permissions from "../../kv/acl/Permissions.ts"
+import type { ScriptReads } from "../../kv/store/ScriptReads.ts"
+import type { Writer, WriteReply } from "../../wire/RespReply.ts"
+import * as Subscriptions from "./Subscriptions.ts"
 
 /** The part of a client (ConnectedClient.ts) that receives notifications. */
 interface Receiver extends Subscriptions.Subscriber {

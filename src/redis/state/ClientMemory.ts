@@ -8,7 +8,7 @@
  * What a long reply holds has no estimate: a frozen view, or the names that KEYS has found. Its
  * connection is closed if frozen views or the process grow too much meanwhile.
  */
-import type { Store } from "../../kv/store/Store.js"
+import type { Store } from "../../kv/store/Store.ts"
 
 /** From this fullness of the process on, connections may not exceed their share. */
 export const CROWDED = 0.6

@@ -3,8 +3,8 @@
  * so a node accepts and remembers them. They have no effect: a script can read `OBJECT ENCODING`,
  * so its reply must not depend on the settings of a node.
  */
-import type { Setting } from "./Settings.js"
-import * as Settings from "./Settings.js"
+import type { Setting } from "./Settings.ts"
+import * as Settings from "./Settings.ts"
 
 const INT_MAX = 2 ** 31 - 1
 

@@ -4,11 +4,11 @@
  * writes of any key; a node other than the leader forwards writes to the leader.
  */
 import { createHash } from "node:crypto"
-import * as Endpoints from "../../live/Endpoints.js"
-import type { Status } from "../../node/Node.js"
-import type { NodeId } from "../../raft/Event.js"
-import type { Endpoint } from "../../service/Endpoints.js"
-import type { Client, Server } from "../commands/Command.js"
+import * as Endpoints from "../../live/Endpoints.ts"
+import type { Status } from "../../node/Node.ts"
+import type { NodeId } from "../../raft/Event.ts"
+import type { Endpoint } from "../../service/Endpoints.ts"
+import type { Client, Server } from "../commands/Command.ts"
 
 export interface ClusterNode {
   readonly id: NodeId

@@ -2,10 +2,10 @@
  * The memory settings of a node, such as `maxmemory`, as `CONFIG` reads and changes them. The
  * settings of the leader apply to the whole cluster.
  */
-import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
-import type { Store } from "../../kv/store/Store.js"
-import type { Setting } from "./Settings.js"
-import * as Settings from "./Settings.js"
+import * as MemoryPolicy from "../../kv/store/MemoryPolicy.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import type { Setting } from "./Settings.ts"
+import * as Settings from "./Settings.ts"
 
 const SAMPLES_MAX = 2 ** 31 - 1
 

@@ -2,10 +2,10 @@
  * MONITOR: shows the requests of this node's clients as they arrive. The lines are push messages,
  * so a monitor that reads too slowly is disconnected (server/Output.ts).
  */
-import type { Words } from "../../contract/Command.js"
-import type { Client } from "./ConnectedClient.js"
-import type { Shown } from "./SlowLog.js"
-import { shorten } from "./SlowLog.js"
+import type { Words } from "../../contract/Command.ts"
+import type { Client } from "./ConnectedClient.ts"
+import type { Shown } from "./SlowLog.ts"
+import { shorten } from "./SlowLog.ts"
 
 /** A line has at most this many arguments, and this many bytes of each. */
 export const LIMITS = { words: 256, wordBytes: 4_096 }

@@ -3,11 +3,11 @@
  * setting `notify-keyspace-events` selects the events and the channels (keyspace, keyevent or
  * both). The setting is per node, because each node notifies its own subscribers.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Key } from "../../contract/Key.js"
-import type { Class } from "../../kv/store/Events.js"
-import type { Setting } from "./Settings.js"
-import type { Subscriptions } from "./Subscriptions.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Key } from "../../contract/Key.ts"
+import type { Class } from "../../kv/store/Events.ts"
+import type { Setting } from "./Settings.ts"
+import type { Subscriptions } from "./Subscriptions.ts"
 
 /** Redis's letters for classes of events. "d", for its modules, is accepted but selects nothing. */
 const LETTERS = {

@@ -5,7 +5,7 @@
  */
 import { Effect } from "effect"
 import * as Crypto from "node:crypto"
-import * as SystemTime from "../../live/SystemTime.js"
+import * as SystemTime from "../../live/SystemTime.ts"
 
 export interface PasswordHash {
   /** Base-2 logarithm of scrypt's cost parameter N. */

@@ -3,15 +3,15 @@
  * Others are fixed by the options of the node or by the design of this server, and are listed
  * because tools read them. Redis settings that do not apply to this server are omitted.
  */
-import * as Command from "../../contract/Command.js"
-import { DATABASES } from "../../contract/Command.js"
-import { KEEP_ALIVE_MILLIS } from "../../service/RedisServer.js"
-import type { Client, Server } from "../commands/Command.js"
-import { PUSHED_LIMIT_BYTES } from "../server/ServerContext.js"
-import { seesCluster } from "./ConnectedClient.js"
-import * as MemorySettings from "./MemorySettings.js"
-import type { Setting } from "./Settings.js"
-import * as Settings from "./Settings.js"
+import * as Command from "../../contract/Command.ts"
+import { DATABASES } from "../../contract/Command.ts"
+import { KEEP_ALIVE_MILLIS } from "../../service/RedisServer.ts"
+import type { Client, Server } from "../commands/Command.ts"
+import { PUSHED_LIMIT_BYTES } from "../server/ServerContext.ts"
+import { seesCluster } from "./ConnectedClient.ts"
+import * as MemorySettings from "./MemorySettings.ts"
+import type { Setting } from "./Settings.ts"
+import * as Settings from "./Settings.ts"
 
 const { fixed } = Settings
 

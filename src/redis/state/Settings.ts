@@ -4,14 +4,14 @@
  * has the complete list. Each node has its own values. Decisions on which all nodes must agree,
  * such as evictions, are in the log: the leader makes them by its own settings (MemorySettings.ts).
  */
-import * as Integer from "../../base/bytes/Integer.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Patterns from "../../base/bytes/Pattern.js"
-import { parseBytes } from "../../base/ByteSize.js"
-import * as Steps from "../../base/Steps.js"
-import { lower, quotable } from "../../contract/Words.js"
-import { SYNTAX_ERROR } from "../../kv/commands/DataCommand.js"
-import { toMillis } from "../../live/options/Quantities.js"
+import * as Integer from "../../base/bytes/Integer.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import * as Patterns from "../../base/bytes/Pattern.ts"
+import { parseBytes } from "../../base/ByteSize.ts"
+import * as Steps from "../../base/Steps.ts"
+import { lower, quotable } from "../../contract/Words.ts"
+import { SYNTAX_ERROR } from "../../kv/commands/DataCommand.ts"
+import { toMillis } from "../../live/options/Quantities.ts"
 
 export interface Setting {
   /** The Redis name, in lower case. */

@@ -5,14 +5,14 @@
  * requests and after each operation that may be slow, so that a fast request costs only a
  * subtraction.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Words } from "../../contract/Command.js"
-import * as Command from "../../contract/Command.js"
-import type { Description } from "../../kv/commands/Description.js"
-import type { Client } from "./ConnectedClient.js"
-import { shownName } from "./ConnectedClient.js"
-import type { Setting } from "./Settings.js"
-import * as Settings from "./Settings.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Words } from "../../contract/Command.ts"
+import * as Command from "../../contract/Command.ts"
+import type { Description } from "../../kv/commands/Description.ts"
+import type { Client } from "./ConnectedClient.ts"
+import { shownName } from "./ConnectedClient.ts"
+import type { Setting } from "./Settings.ts"
+import * as Settings from "./Settings.ts"
 
 /** Default limits, the same as in Redis. */
 export const SLOWER_THAN_MICROS = 10_000

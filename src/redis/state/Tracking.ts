@@ -13,17 +13,17 @@
  * log shows the state at its own log index, but its reply is written later. If a key changes in
  * between, the client is notified directly after the reply.
  */
-import { limitsOf, TrackingTable } from "../../access/node/TrackingTable.js"
-import type { Key } from "../../contract/Key.js"
-import type { Observer } from "../../kv/store/Events.js"
-import type { Store } from "../../kv/store/Store.js"
-import type { EventLoop } from "../../service/EventLoop.js"
-import { Broadcasts } from "./Broadcasts.js"
-import type { Mode } from "./ClientCaching.js"
-import { ClientCaching, single, unknown } from "./ClientCaching.js"
-import type { Client } from "./ConnectedClient.js"
-import type { Setting } from "./Settings.js"
-import * as Settings from "./Settings.js"
+import { limitsOf, TrackingTable } from "../../access/node/TrackingTable.ts"
+import type { Key } from "../../contract/Key.ts"
+import type { Observer } from "../../kv/store/Events.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import type { EventLoop } from "../../service/EventLoop.ts"
+import { Broadcasts } from "./Broadcasts.ts"
+import type { Mode } from "./ClientCaching.ts"
+import { ClientCaching, single, unknown } from "./ClientCaching.ts"
+import type { Client } from "./ConnectedClient.ts"
+import type { Setting } from "./Settings.ts"
+import * as Settings from "./Settings.ts"
 
 /**
  * Maximum number of keys that are removed at once from the table of tracked keys. Notifying the

@@ -3,7 +3,7 @@
  * write that reached it later, so that a PUBLISH cannot overtake it. That is late enough: the write
  * follows all entries that were committed when the subscription arrived.
  */
-import type { Before } from "../../node/Node.js"
+import type { Before } from "../../node/Node.ts"
 
 /** Maximum number of arguments that are handled before one write. They take some milliseconds. */
 const WORDS_LIMIT = 10_000

@@ -7,9 +7,9 @@
  * transaction is applied. If the key is created and deleted again during this wait, the transaction
  * finds the key absent, as it was when the watch began.
  */
-import type { Key } from "../../contract/Key.js"
-import type { Observer } from "../../kv/store/Events.js"
-import type { Store } from "../../kv/store/Store.js"
+import type { Key } from "../../contract/Key.ts"
+import type { Observer } from "../../kv/store/Events.ts"
+import type { Store } from "../../kv/store/Store.ts"
 
 export interface Watched {
   readonly key: Key

@@ -3,10 +3,10 @@
  * the application: libraries begin with commands such as `CLIENT SETINFO`, and ignore their errors.
  * So the first few requests are all answered with the error.
  */
-import { TLS_REQUIRED } from "../../live/RedisClient.js"
-import * as SystemTime from "../../live/SystemTime.js"
-import type { Socket } from "../../live/Transport.js"
-import * as Resp from "../../wire/Resp.js"
+import { TLS_REQUIRED } from "../../live/RedisClient.ts"
+import * as SystemTime from "../../live/SystemTime.ts"
+import type { Socket } from "../../live/Transport.ts"
+import * as Resp from "../../wire/Resp.ts"
 
 /** The connection is closed after this many requests, or after this time. */
 export const REQUESTS_LIMIT = 16

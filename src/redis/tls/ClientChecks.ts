@@ -3,8 +3,8 @@
  * Node.js. To ignore an unusable option would admit clients that it was meant to keep out.
  */
 import { Effect } from "effect"
-import * as TlsFiles from "../../live/tls/TlsFiles.js"
-import type { ServerTls } from "../../live/tls/TlsOptions.js"
+import * as TlsFiles from "../../live/tls/TlsFiles.ts"
+import type { ServerTls } from "../../live/tls/TlsOptions.ts"
 
 /** Node.js serves every client if `rejectUnauthorized` is false, whatever certificate it has. */
 export const modeOf = (tls: ServerTls): NonNullable<ServerTls["authClients"]> =>

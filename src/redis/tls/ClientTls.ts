@@ -3,13 +3,13 @@
  * one address. Certificates are replaced while the server runs; open connections are not affected.
  */
 import { Effect, Latch, Option, Struct } from "effect"
-import * as SystemTime from "../../live/SystemTime.js"
-import * as TlsFiles from "../../live/tls/TlsFiles.js"
-import type { ServerTls } from "../../live/tls/TlsOptions.js"
-import type * as Transport from "../../live/Transport.js"
-import type { Acceptor } from "../../service/Socket.js"
-import { ClearClients } from "./ClearClients.js"
-import * as ClientChecks from "./ClientChecks.js"
+import * as SystemTime from "../../live/SystemTime.ts"
+import * as TlsFiles from "../../live/tls/TlsFiles.ts"
+import type { ServerTls } from "../../live/tls/TlsOptions.ts"
+import type * as Transport from "../../live/Transport.ts"
+import type { Acceptor } from "../../service/Socket.ts"
+import { ClearClients } from "./ClearClients.ts"
+import * as ClientChecks from "./ClientChecks.ts"
 
 /** How often the server looks whether the files have changed. */
 export const CHECK_MILLIS = 2_000

@@ -7,11 +7,11 @@
  * values that are simple numbers or clearly not numbers. So counters hold only multiples of 0.25,
  * and bit commands never create a string that begins with a digit.
  */
-import type { DataCommand } from "../../kv/commands/DataCommand.js"
-import type { Argument } from "../../kv/commands/Syntax.js"
-import type { Draw } from "../Application.js"
-import { EPOCH_MILLIS } from "../engine/SimClock.js"
-import type { Word } from "./CacheDraws.js"
+import type { DataCommand } from "../../kv/commands/DataCommand.ts"
+import type { Argument } from "../../kv/commands/Syntax.ts"
+import type { Draw } from "../Application.ts"
+import { EPOCH_MILLIS } from "../engine/SimClock.ts"
+import type { Word } from "./CacheDraws.ts"
 import {
   anyKey,
   counterKey,
@@ -22,7 +22,7 @@ import {
   textKey,
   valueOf,
   weighted
-} from "./CacheDraws.js"
+} from "./CacheDraws.ts"
 
 /** An invalid number, which no command accepts. */
 export const NOT_A_NUMBER = "1x"

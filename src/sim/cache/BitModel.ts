@@ -1,10 +1,10 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the bitmap commands. */
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Costs } from "./ModelCosts.js"
-import { heldBytes, lengthAt } from "./ModelCosts.js"
-import type { Command, Commands } from "./ModelState.js"
-import { look, remove, wrongType } from "./ModelState.js"
-import { changing, keep, partOf, showing, write } from "./StringModel.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { Costs } from "./ModelCosts.ts"
+import { heldBytes, lengthAt } from "./ModelCosts.ts"
+import type { Command, Commands } from "./ModelState.ts"
+import { look, remove, wrongType } from "./ModelState.ts"
+import { changing, keep, partOf, showing, write } from "./StringModel.ts"
 
 const BYTE_BITS = 8
 

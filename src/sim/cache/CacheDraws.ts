@@ -3,9 +3,9 @@
  * each type, and random fields, values and TTLs. If `draw` returns 0, the result is the simplest
  * choice.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as Command from "../../contract/Command.js"
-import type { Draw, Request } from "../Application.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import * as Command from "../../contract/Command.ts"
+import type { Draw, Request } from "../Application.ts"
 
 export type Make = (id: number, draw: Draw) => Request
 

@@ -6,9 +6,9 @@
  * A few simple commands are best at revealing consensus bugs, so most requests use those. Each of
  * the other commands appears occasionally (DescribedRequests.ts).
  */
-import * as Command from "../../contract/Command.js"
-import type { Draw, Request } from "../Application.js"
-import type { Make } from "./CacheDraws.js"
+import * as Command from "../../contract/Command.ts"
+import type { Draw, Request } from "../Application.ts"
+import type { Make } from "./CacheDraws.ts"
 import {
   anyKey,
   coldKey,
@@ -23,9 +23,9 @@ import {
   valueOf,
   weighted,
   write
-} from "./CacheDraws.js"
-import * as DescribedRequests from "./DescribedRequests.js"
-import { text } from "./ModelState.js"
+} from "./CacheDraws.ts"
+import * as DescribedRequests from "./DescribedRequests.ts"
+import { text } from "./ModelState.ts"
 
 const drawCondition = weighted<ReadonlyArray<string>>([6, []], [1, ["nx"]], [1, ["xx"]])
 

@@ -7,15 +7,15 @@
  * In some requests, a number is replaced by an invalid one. Such a request must change nothing
  * (InvalidRequests.ts).
  */
-import * as Levels from "../../contract/Levels.js"
-import type { DataCommand } from "../../kv/commands/DataCommand.js"
-import type { Argument } from "../../kv/commands/Syntax.js"
-import * as Syntax from "../../kv/commands/Syntax.js"
-import * as CommandTable from "../../kv/CommandTable.js"
-import type { Draw } from "../Application.js"
-import { keysFor, NOT_A_NUMBER, wordFor } from "./ArgumentDraws.js"
-import type { Make, Word } from "./CacheDraws.js"
-import { oneOf, query, write } from "./CacheDraws.js"
+import * as Levels from "../../contract/Levels.ts"
+import type { DataCommand } from "../../kv/commands/DataCommand.ts"
+import type { Argument } from "../../kv/commands/Syntax.ts"
+import * as Syntax from "../../kv/commands/Syntax.ts"
+import * as CommandTable from "../../kv/CommandTable.ts"
+import type { Draw } from "../Application.ts"
+import { keysFor, NOT_A_NUMBER, wordFor } from "./ArgumentDraws.ts"
+import type { Make, Word } from "./CacheDraws.ts"
+import { oneOf, query, write } from "./CacheDraws.ts"
 
 /**
  * Commands that clients do not use, because the model cannot predict their replies: these depend on

@@ -3,20 +3,20 @@
  * the entry costs too much. Simulated clusters have low limits, which a few keys are enough to
  * reach.
  */
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.js"
-import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.js"
-import type { Limits, Sum } from "../../kv/Limits.js"
-import { standard } from "../../kv/Limits.js"
-import * as BitModel from "./BitModel.js"
-import * as HashModel from "./HashModel.js"
-import * as KeyModel from "./KeyModel.js"
-import * as LeaseModel from "./LeaseModel.js"
-import type { Costs } from "./ModelCosts.js"
-import { costOf, heldBytes, keysOf } from "./ModelCosts.js"
-import type { State } from "./ModelState.js"
-import { commandAt, descriptions, find, parse, sizeOf, usedBytes } from "./ModelState.js"
-import * as StringModel from "./StringModel.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import { OUT_OF_MEMORY } from "../../contract/replies/ErrorTexts.ts"
+import { READS_TOO_MUCH, WRITES_TOO_MUCH } from "../../kv/commands/EntryBudget.ts"
+import type { Limits, Sum } from "../../kv/Limits.ts"
+import { standard } from "../../kv/Limits.ts"
+import * as BitModel from "./BitModel.ts"
+import * as HashModel from "./HashModel.ts"
+import * as KeyModel from "./KeyModel.ts"
+import * as LeaseModel from "./LeaseModel.ts"
+import type { Costs } from "./ModelCosts.ts"
+import { costOf, heldBytes, keysOf } from "./ModelCosts.ts"
+import type { State } from "./ModelState.ts"
+import { commandAt, descriptions, find, parse, sizeOf, usedBytes } from "./ModelState.ts"
+import * as StringModel from "./StringModel.ts"
 
 export const limits: Limits = {
   ...standard,

@@ -2,12 +2,12 @@
  * Part of the cache model (CacheModel.ts): how hash fields expire, and the expected behaviour of
  * HEXPIRE and related commands.
  */
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Fields } from "./HashModel.js"
-import { changing, duesOf, keep, showing } from "./HashModel.js"
-import { isForbidden, momentOf } from "./KeyModel.js"
-import type { Call, Commands, Entry, State } from "./ModelState.js"
-import { remove } from "./ModelState.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { Fields } from "./HashModel.ts"
+import { changing, duesOf, keep, showing } from "./HashModel.ts"
+import { isForbidden, momentOf } from "./KeyModel.ts"
+import type { Call, Commands, Entry, State } from "./ModelState.ts"
+import { remove } from "./ModelState.ts"
 
 const SECOND_MILLIS = 1_000
 

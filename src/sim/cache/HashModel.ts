@@ -1,9 +1,9 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the hash commands. */
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import * as KeyPattern from "./KeyPattern.js"
-import type { Costs } from "./ModelCosts.js"
-import { fieldsAt, scannedBytes, VISIT_BYTES } from "./ModelCosts.js"
-import type { Call, Command, Commands } from "./ModelState.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import * as KeyPattern from "./KeyPattern.ts"
+import type { Costs } from "./ModelCosts.ts"
+import { fieldsAt, scannedBytes, VISIT_BYTES } from "./ModelCosts.ts"
+import type { Call, Command, Commands } from "./ModelState.ts"
 import {
   bulk,
   bulks,
@@ -18,7 +18,7 @@ import {
   sumOf,
   truth,
   wrongType
-} from "./ModelState.js"
+} from "./ModelState.ts"
 
 /** From this feature level on, HSCAN returns a hash with such short words at once. */
 const ONE_PAGE_SINCE = 7

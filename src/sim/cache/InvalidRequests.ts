@@ -5,15 +5,15 @@
  * do not exist. The requests must change nothing. The tests in test/redis/conversations compare the
  * error texts with those of Redis.
  */
-import * as Command from "../../contract/Command.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import * as CacheMachine from "../../kv/Machine.js"
-import * as Layout from "../../kv/memory/Layout.js"
-import { Store } from "../../kv/store/Store.js"
-import { NOT_A_NUMBER } from "./ArgumentDraws.js"
-import * as EntryModel from "./EntryModel.js"
-import type { State } from "./ModelState.js"
-import { descriptions, parse } from "./ModelState.js"
+import * as Command from "../../contract/Command.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import * as CacheMachine from "../../kv/Machine.ts"
+import * as Layout from "../../kv/memory/Layout.ts"
+import { Store } from "../../kv/store/Store.ts"
+import { NOT_A_NUMBER } from "./ArgumentDraws.ts"
+import * as EntryModel from "./EntryModel.ts"
+import type { State } from "./ModelState.ts"
+import { descriptions, parse } from "./ModelState.ts"
 
 export const isInvalid = (request: ReadonlyArray<string>): boolean => request.includes(NOT_A_NUMBER)
 

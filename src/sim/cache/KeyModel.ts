@@ -2,13 +2,13 @@
  * Part of the cache model (CacheModel.ts): the expected behaviour of the commands on keys of any
  * type.
  */
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import * as Size from "../../kv/values/Size.js"
-import * as KeyPattern from "./KeyPattern.js"
-import * as LeaseModel from "./LeaseModel.js"
-import type { Costs } from "./ModelCosts.js"
-import { free, scannedBytes } from "./ModelCosts.js"
-import type { Call, Command, Commands, Entry, State, Value } from "./ModelState.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import * as Size from "../../kv/values/Size.ts"
+import * as KeyPattern from "./KeyPattern.ts"
+import * as LeaseModel from "./LeaseModel.ts"
+import type { Costs } from "./ModelCosts.ts"
+import { free, scannedBytes } from "./ModelCosts.ts"
+import type { Call, Command, Commands, Entry, State, Value } from "./ModelState.ts"
 import {
   bulk,
   bulks,
@@ -20,7 +20,7 @@ import {
   reply,
   sizeOf,
   truth
-} from "./ModelState.js"
+} from "./ModelState.ts"
 
 const typeOf = (value: Value): string => typeof value === "string" ? "string" : "hash"
 

@@ -2,7 +2,7 @@
  * Part of the cache model (CacheModel.ts): how KEYS, SCAN and HSCAN select names by a pattern or a
  * cursor. They return names in the order of their hash positions (kv/values/HashOrderedMap.ts).
  */
-import { placeOf } from "../../kv/values/HashOrderedMap.js"
+import { placeOf } from "../../kv/values/HashOrderedMap.ts"
 
 const ESCAPED = /[.+^${}()|\\]/g
 

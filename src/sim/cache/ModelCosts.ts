@@ -4,8 +4,8 @@
  * values of its keys, or as visiting all keys if it names none. A command with the flag "fast"
  * costs nothing. Exceptions are listed in `costs` in KeyModel.ts and the other model files.
  */
-import type { State, Value } from "./ModelState.js"
-import { descriptions, find, parse } from "./ModelState.js"
+import type { State, Value } from "./ModelState.ts"
+import { descriptions, find, parse } from "./ModelState.ts"
 
 /** The cost of a command in bytes. `words` are the arguments after its name. */
 export type Cost = (state: State, words: ReadonlyArray<string>) => number

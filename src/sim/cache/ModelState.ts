@@ -3,16 +3,16 @@
  * model is simple rather than fast: strings have one character for each byte, and expired keys are
  * removed at once.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.js"
-import type { DataCommand } from "../../kv/commands/DataCommand.js"
-import * as CommandTable from "../../kv/CommandTable.js"
-import * as Hashes from "../../kv/types/hash/Hashes.js"
-import * as Strings from "../../kv/types/string/Strings.js"
-import type * as Size from "../../kv/values/Size.js"
-import * as FeatureLevel from "../../raft/FeatureLevel.js"
-import * as LeaseModel from "./LeaseModel.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import { ReplyEncoder } from "../../contract/replies/ReplyEncoder.ts"
+import type { DataCommand } from "../../kv/commands/DataCommand.ts"
+import * as CommandTable from "../../kv/CommandTable.ts"
+import * as Hashes from "../../kv/types/hash/Hashes.ts"
+import * as Strings from "../../kv/types/string/Strings.ts"
+import type * as Size from "../../kv/values/Size.ts"
+import * as FeatureLevel from "../../raft/FeatureLevel.ts"
+import * as LeaseModel from "./LeaseModel.ts"
 
 /** A string, or a hash with its fields in insertion order. */
 export type Value = string | ReadonlyMap<string, string>

@@ -2,9 +2,9 @@
  * Part of the cache model (CacheModel.ts): RATELIMIT. The cache computes how many tokens have come
  * back; the model adds them one by one. Clients use multiples of 0.25, so all sums are exact.
  */
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Call, Entry } from "./ModelState.js"
-import { bulks, find, put, remove, wrongType } from "./ModelState.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { Call, Entry } from "./ModelState.ts"
+import { bulks, find, put, remove, wrongType } from "./ModelState.ts"
 
 interface Limit {
   readonly limit: number

@@ -1,8 +1,8 @@
 /** Part of the cache model (CacheModel.ts): the expected behaviour of the string commands. */
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Costs } from "./ModelCosts.js"
-import { free, heldBytes, lengthAt } from "./ModelCosts.js"
-import type { Call, Command, Commands, Entry } from "./ModelState.js"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { Costs } from "./ModelCosts.ts"
+import { free, heldBytes, lengthAt } from "./ModelCosts.ts"
+import type { Call, Command, Commands, Entry } from "./ModelState.ts"
 import {
   bulk,
   bulks,
@@ -19,8 +19,8 @@ import {
   sumOf,
   truth,
   wrongType
-} from "./ModelState.js"
-import { rateLimit } from "./RateLimitModel.js"
+} from "./ModelState.ts"
+import { rateLimit } from "./RateLimitModel.ts"
 
 /**
  * Executes a command on a string. `before` is the string before the command, undefined if the key

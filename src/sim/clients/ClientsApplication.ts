@@ -2,9 +2,9 @@
  * The third application of the simulator: `types`, used also by processes that are no members and
  * reach the cluster as clients (Fleet.ts).
  */
-import type { Application } from "../Application.js"
-import { query } from "../cache/CacheDraws.js"
-import { application as types } from "../types/TypesApplication.js"
+import type { Application } from "../Application.ts"
+import { query } from "../cache/CacheDraws.ts"
+import { application as types } from "../types/TypesApplication.ts"
 
 export const application: Application = {
   ...types,

@@ -3,12 +3,12 @@
  * that the `--evictable` of some node names, and counts the values that the leader has shed.
  * LoadOracle.ts checks that no invalidation is undone.
  */
-import * as Pattern from "../../base/bytes/Pattern.js"
-import * as Command from "../../contract/Command.js"
-import type { World } from "../engine/World.js"
-import { LARGE_KEY, LISTED_KEYS } from "../faults/SwarmGivingWay.js"
-import type { Applied } from "../oracles/History.js"
-import { KEYS, TAGS } from "./LoadProgram.js"
+import * as Pattern from "../../base/bytes/Pattern.ts"
+import * as Command from "../../contract/Command.ts"
+import type { World } from "../engine/World.ts"
+import { LARGE_KEY, LISTED_KEYS } from "../faults/SwarmGivingWay.ts"
+import type { Applied } from "../oracles/History.ts"
+import { KEYS, TAGS } from "./LoadProgram.ts"
 
 const EVICTABLE: ReadonlyArray<string> = [...KEYS, ...TAGS, LARGE_KEY]
 

@@ -2,7 +2,7 @@
  * Checks that a subscription gets each message once and in order, through all changes of its node,
  * until it is told that messages were lost. Each publisher sends one message at a time.
  */
-import type { World } from "../engine/World.js"
+import type { World } from "../engine/World.ts"
 
 interface Publisher {
   sent: number

@@ -1,6 +1,6 @@
 /** Counts the marks that show whether a run has reached admission (base/Admission.ts). */
-import type { Node } from "../../node/Node.js"
-import type { World } from "../engine/World.js"
+import type { Node } from "../../node/Node.ts"
+import type { World } from "../engine/World.ts"
 
 /** A refusal after this share of the timeout is due to neither a full queue nor a deadline. */
 const EARLY = { least: 0.2, most: 0.8 }

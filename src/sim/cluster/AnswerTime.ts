@@ -1,7 +1,7 @@
 /** How long a node that is not paused may take to answer a request, if only with a refusal. */
-import { TICK_MILLIS } from "../../node/Ticker.js"
-import type { Scenario } from "../faults/Scenario.js"
-import type { Host } from "./Host.js"
+import { TICK_MILLIS } from "../../node/Ticker.ts"
+import type { Scenario } from "../faults/Scenario.ts"
+import type { Host } from "./Host.ts"
 
 /** A node may be late by `share` of its request timeout, plus `ticks`. */
 const LATE = { share: 0.1, ticks: 2 }

@@ -4,8 +4,8 @@
  * fault, nodes resend writes that are not in the log yet. During that time, a growing log also
  * counts as progress.
  */
-import type { Index } from "../../raft/EntryId.js"
-import type { State } from "../../raft/State.js"
+import type { Index } from "../../raft/EntryId.ts"
+import type { State } from "../../raft/State.ts"
 
 export class Backlog {
   /** The last index of the longest log. */

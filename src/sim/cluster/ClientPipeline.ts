@@ -4,13 +4,13 @@
  * of its requests, even if the node responds in another order. Each request must take effect after
  * the previous ones.
  */
-import type { Node, ReadMode, ReadOutcome, WriteOutcome } from "../../node/Node.js"
-import { Pipeline } from "../../node/requests/Pipeline.js"
-import type { Request } from "../Application.js"
-import { NO_NODE } from "../engine/Timeline.js"
-import type { World } from "../engine/World.js"
-import type { Host } from "./Host.js"
-import type { Replica } from "./ReplicaWatch.js"
+import type { Node, ReadMode, ReadOutcome, WriteOutcome } from "../../node/Node.ts"
+import { Pipeline } from "../../node/requests/Pipeline.ts"
+import type { Request } from "../Application.ts"
+import { NO_NODE } from "../engine/Timeline.ts"
+import type { World } from "../engine/World.ts"
+import type { Host } from "./Host.ts"
+import type { Replica } from "./ReplicaWatch.ts"
 
 /** The answer to a read, and the index of the last log entry that was applied when it was read. */
 export interface ReadResult {

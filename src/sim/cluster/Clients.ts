@@ -4,18 +4,18 @@
  * outcome is unknown, and the client does not repeat the write. Only nodes retry such writes, in
  * sessions that prevent a write from being applied twice.
  */
-import type { ReadOutcome, WriteOutcome } from "../../node/Node.js"
-import type { Application } from "../Application.js"
-import * as SimClock from "../engine/SimClock.js"
-import { NO_NODE } from "../engine/Timeline.js"
-import type { World } from "../engine/World.js"
-import type { Operation } from "../faults/Scenario.js"
-import type { Call } from "../oracles/History.js"
-import type { Known } from "../oracles/ReadOracle.js"
-import { ReadOracle } from "../oracles/ReadOracle.js"
-import * as AnswerTime from "./AnswerTime.js"
-import * as ClientPipeline from "./ClientPipeline.js"
-import type { Ending, Host } from "./Host.js"
+import type { ReadOutcome, WriteOutcome } from "../../node/Node.ts"
+import type { Application } from "../Application.ts"
+import * as SimClock from "../engine/SimClock.ts"
+import { NO_NODE } from "../engine/Timeline.ts"
+import type { World } from "../engine/World.ts"
+import type { Operation } from "../faults/Scenario.ts"
+import type { Call } from "../oracles/History.ts"
+import type { Known } from "../oracles/ReadOracle.ts"
+import { ReadOracle } from "../oracles/ReadOracle.ts"
+import * as AnswerTime from "./AnswerTime.ts"
+import * as ClientPipeline from "./ClientPipeline.ts"
+import type { Ending, Host } from "./Host.ts"
 
 /** How long a client waits before it asks another node. */
 const BACKOFF_MICROS = 50_000

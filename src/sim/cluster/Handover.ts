@@ -3,12 +3,12 @@
  * change, or the leader is asked to stop. In this phase, a majority of the nodes is healthy (free
  * of faults). So the new leader must be elected in the next term, without an election timeout.
  */
-import type { Term } from "../../raft/EntryId.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { Oracles } from "../oracles/Oracles.js"
-import type { Host } from "./Host.js"
-import type { Operator } from "./Operator.js"
+import type { Term } from "../../raft/EntryId.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { Oracles } from "../oracles/Oracles.ts"
+import type { Host } from "./Host.ts"
+import type { Operator } from "./Operator.ts"
 
 /** How long a handover may take, in election timeouts. */
 export const HANDOVER_TIMEOUTS = 20

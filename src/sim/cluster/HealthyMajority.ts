@@ -2,9 +2,9 @@
  * Chooses the healthy majority: the nodes that are free of faults in the last phase of a run, which
  * checks liveness (Liveness.ts). Cuts these nodes off from all other nodes.
  */
-import type { World } from "../engine/World.js"
-import * as Damage from "../faults/Damage.js"
-import type { Link, Scenario } from "../faults/Scenario.js"
+import type { World } from "../engine/World.ts"
+import * as Damage from "../faults/Damage.ts"
+import type { Link, Scenario } from "../faults/Scenario.ts"
 
 /** The nodes that the healthy majority is chosen from. */
 export interface PossibleVoters {

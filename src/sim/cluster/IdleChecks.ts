@@ -1,12 +1,12 @@
 /** Checks that idle nodes hold no data of requests that have been answered. */
-import * as Command from "../../contract/Command.js"
-import * as Log from "../../raft/Log.js"
-import * as LogCompaction from "../../raft/snapshots/LogCompaction.js"
-import type { State } from "../../raft/State.js"
-import * as Proposal from "../../wire/Proposal.js"
-import type { World } from "../engine/World.js"
-import type { Oracles } from "../oracles/Oracles.js"
-import type { Host } from "./Host.js"
+import * as Command from "../../contract/Command.ts"
+import * as Log from "../../raft/Log.ts"
+import * as LogCompaction from "../../raft/snapshots/LogCompaction.ts"
+import type { State } from "../../raft/State.ts"
+import * as Proposal from "../../wire/Proposal.ts"
+import type { World } from "../engine/World.ts"
+import type { Oracles } from "../oracles/Oracles.ts"
+import type { Host } from "./Host.ts"
 
 export interface Parts {
   readonly world: World

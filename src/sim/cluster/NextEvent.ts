@@ -2,12 +2,12 @@
  * Processes one event of a simulation. Runs the next event that is due and all fibers that it
  * wakes, and then checks the nodes that the event may have changed (sim/oracles).
  */
-import type { Application } from "../Application.js"
-import { NO_NODE } from "../engine/Timeline.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { Oracles } from "../oracles/Oracles.js"
-import type { Host } from "./Host.js"
+import type { Application } from "../Application.ts"
+import { NO_NODE } from "../engine/Timeline.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { Oracles } from "../oracles/Oracles.ts"
+import type { Host } from "./Host.ts"
 
 /** Maximum number of events in a run. A run that reaches it is reported as a livelock. */
 export const EVENTS_LIMIT = 20_000_000

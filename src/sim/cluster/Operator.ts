@@ -5,17 +5,17 @@
  * In every configuration that it requests, a majority of the voters have disks that the scenario
  * never damages.
  */
-import type { MembershipOutcome, TransferOutcome } from "../../node/Node.js"
-import type { Configuration } from "../../raft/Configuration.js"
-import * as Configurations from "../../raft/Configuration.js"
-import { NO_NODE } from "../engine/Timeline.js"
-import type { World } from "../engine/World.js"
-import type { FaultKind } from "../faults/Scenario.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { Oracles } from "../oracles/Oracles.js"
-import * as AnswerTime from "./AnswerTime.js"
-import * as HealthyMajority from "./HealthyMajority.js"
-import type { Host } from "./Host.js"
+import type { MembershipOutcome, TransferOutcome } from "../../node/Node.ts"
+import type { Configuration } from "../../raft/Configuration.ts"
+import * as Configurations from "../../raft/Configuration.ts"
+import { NO_NODE } from "../engine/Timeline.ts"
+import type { World } from "../engine/World.ts"
+import type { FaultKind } from "../faults/Scenario.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { Oracles } from "../oracles/Oracles.ts"
+import * as AnswerTime from "./AnswerTime.ts"
+import * as HealthyMajority from "./HealthyMajority.ts"
+import type { Host } from "./Host.ts"
 
 /**
  * A requested change of members. `expected` is the index of the configuration that the change

@@ -1,6 +1,6 @@
 /** Adds the outcome of each request to a node to the trace hash, whoever has sent the request. */
-import type { Node } from "../../node/Node.js"
-import type { Recorder } from "../engine/Recorder.js"
+import type { Node } from "../../node/Node.ts"
+import type { Recorder } from "../engine/Recorder.ts"
 
 export const watch = (recorder: Recorder, node: Node["Service"]): Node["Service"] => {
   const hashed = <Outcome>(answer: (outcome: Outcome) => void) => (outcome: Outcome): void => {

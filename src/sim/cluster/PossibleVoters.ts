@@ -3,13 +3,13 @@
  * log or in a message, or an operator has requested it. In the last phase of a run (Liveness.ts),
  * the nodes without faults must be a majority in each of these configurations.
  */
-import type { Configuration } from "../../raft/Configuration.js"
-import * as Configurations from "../../raft/Configuration.js"
-import { isMajority } from "../oracles/MemberOracle.js"
-import type { Oracles } from "../oracles/Oracles.js"
-import type * as HealthyMajority from "./HealthyMajority.js"
-import type { Host } from "./Host.js"
-import type { Operator } from "./Operator.js"
+import type { Configuration } from "../../raft/Configuration.ts"
+import * as Configurations from "../../raft/Configuration.ts"
+import { isMajority } from "../oracles/MemberOracle.ts"
+import type { Oracles } from "../oracles/Oracles.ts"
+import type * as HealthyMajority from "./HealthyMajority.ts"
+import type { Host } from "./Host.ts"
+import type { Operator } from "./Operator.ts"
 
 export interface Parts {
   readonly hosts: ReadonlyArray<Host>

@@ -2,13 +2,13 @@
  * Wraps the replica of a node, so that the checks in sim/oracles see every command that it applies,
  * and every snapshot that it takes or restores.
  */
-import type { StepsTo } from "../../base/Steps.js"
-import type { Key } from "../../contract/Key.js"
-import { takeDrop } from "../../kv/Machine.js"
-import type { Comparable, StateMachine, Trial, Trials } from "../../service/StateMachine.js"
-import type { Machine } from "../Application.js"
-import type { Marks } from "../engine/Marks.js"
-import type { Oracles } from "../oracles/Oracles.js"
+import type { StepsTo } from "../../base/Steps.ts"
+import type { Key } from "../../contract/Key.ts"
+import { takeDrop } from "../../kv/Machine.ts"
+import type { Comparable, StateMachine, Trial, Trials } from "../../service/StateMachine.ts"
+import type { Machine } from "../Application.ts"
+import type { Marks } from "../engine/Marks.ts"
+import type { Oracles } from "../oracles/Oracles.ts"
 
 export interface Replica {
   readonly machine: Machine

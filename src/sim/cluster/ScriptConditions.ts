@@ -2,10 +2,10 @@
  * How a simulated process runs long scripts. Each has a speed, a time limit and a shortage of
  * memory of its own, so a verdict finds the replicas before, within and after the script.
  */
-import type { Machine } from "../Application.js"
-import * as Dice from "../engine/Dice.js"
-import type { SimScheduler } from "../engine/SimScheduler.js"
-import type { World } from "../engine/World.js"
+import type { Machine } from "../Application.ts"
+import * as Dice from "../engine/Dice.ts"
+import type { SimScheduler } from "../engine/SimScheduler.ts"
+import type { World } from "../engine/World.ts"
 
 /** About the time that a real node takes for a step. */
 const USUAL_STEP_MICROS = 300

@@ -1,8 +1,8 @@
 /** Lets a process take time for its entries (`Scenario.applyMicros`), until the faults end. */
-import type { ReportApplied } from "../../node/ApplySteps.js"
-import { WORK_BYTES_PER_MICRO } from "../../node/ApplySteps.js"
-import type { SimScheduler } from "../engine/SimScheduler.js"
-import type { World } from "../engine/World.js"
+import type { ReportApplied } from "../../node/ApplySteps.ts"
+import { WORK_BYTES_PER_MICRO } from "../../node/ApplySteps.ts"
+import type { SimScheduler } from "../engine/SimScheduler.ts"
+import type { World } from "../engine/World.ts"
 
 export const make =
   (world: World, node: number, scheduler: SimScheduler): ReportApplied =>

@@ -3,7 +3,7 @@
  * (Liveness.ts). Terms do not count while the network drops messages. A candidate may need the vote
  * of every node in that majority, so each dropped vote may cost a term.
  */
-import type { Host } from "./Host.js"
+import type { Host } from "./Host.ts"
 
 /** An election may take this many terms, plus one term for each node. */
 const TERMS_LIMIT = 6

@@ -3,8 +3,8 @@
  * distinguish from a torn write (wire/LogFrame.ts). A node cannot detect other damage from its own
  * disk alone.
  */
-import * as LogFrame from "../../wire/LogFrame.js"
-import * as MemoryDisk from "./MemoryDisk.js"
+import * as LogFrame from "../../wire/LogFrame.ts"
+import * as MemoryDisk from "./MemoryDisk.ts"
 
 /** Each file's durable length in bytes: its current length, and its length before the last sync. */
 export interface Durable {

@@ -3,8 +3,8 @@
  * then `sync`, so that each can fail on its own, and a crash can happen between them.
  */
 import { Cause, Effect, Exit, Layer, Option } from "effect"
-import type { DiskError } from "../../service/Disk.js"
-import { Disk } from "../../service/Disk.js"
+import type { DiskError } from "../../service/Disk.ts"
+import { Disk } from "../../service/Disk.ts"
 
 export const make = (
   operations: Omit<Disk["Service"], "appendAndSync" | "appendWithoutSync">

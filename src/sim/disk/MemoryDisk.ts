@@ -5,11 +5,11 @@
  * what survives a crash.
  */
 import { Effect, type Layer } from "effect"
-import type { Disk } from "../../service/Disk.js"
-import { DiskError } from "../../service/Disk.js"
-import * as DiskLayer from "./DiskLayer.js"
-import type { File } from "./MemoryFile.js"
-import * as Files from "./MemoryFile.js"
+import type { Disk } from "../../service/Disk.ts"
+import { DiskError } from "../../service/Disk.ts"
+import * as DiskLayer from "./DiskLayer.ts"
+import type { File } from "./MemoryFile.ts"
+import * as Files from "./MemoryFile.ts"
 
 type Operation = DiskError["operation"]
 type Reason = DiskError["reason"]

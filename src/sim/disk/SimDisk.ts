@@ -4,15 +4,15 @@
  * and how operations fail. The production write-ahead log runs on this disk.
  */
 import { Effect, type Layer } from "effect"
-import * as Segment from "../../node/log/Segment.js"
-import type { Disk } from "../../service/Disk.js"
-import { DiskError } from "../../service/Disk.js"
-import type { World } from "../engine/World.js"
-import type { Delay } from "../faults/Scenario.js"
-import * as DiskDamage from "./DiskDamage.js"
-import * as DiskLayer from "./DiskLayer.js"
-import * as MemoryDisk from "./MemoryDisk.js"
-import * as Files from "./MemoryFile.js"
+import * as Segment from "../../node/log/Segment.ts"
+import type { Disk } from "../../service/Disk.ts"
+import { DiskError } from "../../service/Disk.ts"
+import type { World } from "../engine/World.ts"
+import type { Delay } from "../faults/Scenario.ts"
+import * as DiskDamage from "./DiskDamage.ts"
+import * as DiskLayer from "./DiskLayer.ts"
+import * as MemoryDisk from "./MemoryDisk.ts"
+import * as Files from "./MemoryFile.ts"
 
 type Operation = DiskError["operation"]
 

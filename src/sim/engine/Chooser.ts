@@ -8,9 +8,9 @@
  * log of zeros gives the simplest run of a scenario, and the search for a smaller run that still
  * fails (report/Shrink.ts) replaces numbers by zeros.
  */
-import * as Random from "../../raft/Random.js"
-import type { DecisionLog, Stream } from "./DecisionLog.js"
-import * as Decisions from "./DecisionLog.js"
+import * as Random from "../../raft/Random.ts"
+import type { DecisionLog, Stream } from "./DecisionLog.ts"
+import * as Decisions from "./DecisionLog.ts"
 
 /**
  * Makes the choices. `keys` has one number for each candidate, which identifies the candidate's

@@ -4,7 +4,7 @@
  * from the log, so it does not need the strategy that made them. Replay files contain the log, and
  * the search for a smaller run that still fails (report/Shrink.ts) edits it.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
 
 /**
  * The kinds of random choices. A replay reads the choices of each kind separately, so that an

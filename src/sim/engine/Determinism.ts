@@ -4,12 +4,12 @@
  * the checkpoints of the two runs (Recorder.ts) are compared. They show in which window of events
  * the runs diverge. Both runs are then repeated, and the events in that window are recorded.
  */
-import type { Scenario } from "../faults/Scenario.js"
-import type { Report } from "../report/Report.js"
-import * as Simulation from "../Simulation.js"
-import type { Range } from "./Recorder.js"
-import { CHECKPOINT_EVENTS } from "./Recorder.js"
-import type { TraceEvent } from "./Trace.js"
+import type { Scenario } from "../faults/Scenario.ts"
+import type { Report } from "../report/Report.ts"
+import * as Simulation from "../Simulation.ts"
+import type { Range } from "./Recorder.ts"
+import { CHECKPOINT_EVENTS } from "./Recorder.ts"
+import type { TraceEvent } from "./Trace.ts"
 
 /** Runs the scenario once, and records the events of the range. */
 export type Runner = (record: Range | "nothing") => Report

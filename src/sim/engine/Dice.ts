@@ -2,7 +2,7 @@
  * Random numbers for drawing a scenario, before its run begins. The same seed and purpose always
  * give the same numbers.
  */
-import * as Random from "../../raft/Random.js"
+import * as Random from "../../raft/Random.ts"
 
 export interface Dice {
   /** Draws a whole number from 0 to `arity - 1`. `arity` must be at least 1. */

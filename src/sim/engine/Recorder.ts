@@ -2,9 +2,9 @@
  * Records a run. Always computes a rolling hash of everything that happens, by which two runs can
  * be compared. Keeps the events themselves only for a requested range.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Checkpoint } from "../report/Report.js"
-import type { TraceEvent } from "./Trace.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Checkpoint } from "../report/Report.ts"
+import type { TraceEvent } from "./Trace.ts"
 
 /** Number of events between two checkpoints. A checkpoint stores the hash of all events so far. */
 export const CHECKPOINT_EVENTS = 1_024

@@ -8,9 +8,9 @@ import {
   READING_MILLIS,
   ROUND_TRIP_LIMIT_MILLIS,
   TOLERANCE_MILLIS
-} from "../../node/checks/ClusterClock.js"
-import type { ClockConditions } from "../faults/Scenario.js"
-import type { Timeline } from "./Timeline.js"
+} from "../../node/checks/ClusterClock.ts"
+import type { ClockConditions } from "../faults/Scenario.ts"
+import type { Timeline } from "./Timeline.ts"
 
 const MILLION = 1_000_000
 

@@ -3,7 +3,7 @@
  * (report/Story.ts), to show a run on a page (report/TracePage.ts), and to find where two runs
  * differ (Determinism.ts).
  */
-import type { Role } from "../../raft/State.js"
+import type { Role } from "../../raft/State.ts"
 
 interface Base {
   /** The number of the event, from 1 on. */

@@ -2,16 +2,16 @@
  * What all parts of a simulation share: the scenario, the time, the random choices, the recorder
  * and the first violation.
  */
-import type { Scenario } from "../faults/Scenario.js"
-import type { Known } from "../oracles/ReadOracle.js"
-import type { Violation } from "../report/Report.js"
-import type { Strategy } from "./Chooser.js"
-import { Chooser } from "./Chooser.js"
-import { Marks } from "./Marks.js"
-import type { EventDetails, Range } from "./Recorder.js"
-import { Recorder } from "./Recorder.js"
-import { ReadyTasks } from "./SimScheduler.js"
-import { Timeline } from "./Timeline.js"
+import type { Scenario } from "../faults/Scenario.ts"
+import type { Known } from "../oracles/ReadOracle.ts"
+import type { Violation } from "../report/Report.ts"
+import type { Strategy } from "./Chooser.ts"
+import { Chooser } from "./Chooser.ts"
+import { Marks } from "./Marks.ts"
+import type { EventDetails, Range } from "./Recorder.ts"
+import { Recorder } from "./Recorder.ts"
+import { ReadyTasks } from "./SimScheduler.ts"
+import { Timeline } from "./Timeline.ts"
 
 /** Minimum number of messages without progress before a livelock is reported. */
 const IDLE_MESSAGES = 3_000

@@ -1,5 +1,5 @@
 /** The faults that destroy data which a node has synced. */
-import type { Scenario } from "./Scenario.js"
+import type { Scenario } from "./Scenario.ts"
 
 /** The nodes whose disks the scenario damages permanently, at any time. */
 export const nodesOf = ({ faults }: Scenario): ReadonlySet<number> => {

@@ -2,20 +2,20 @@
  * Applies the faults of a scenario, and reverts each when its time is over. Several faults may
  * affect a node or link at once. The node or link recovers when the last of them ends.
  */
-import * as Configurations from "../../raft/Configuration.js"
-import type { State } from "../../raft/State.js"
-import type { Host } from "../cluster/Host.js"
-import type { Operator } from "../cluster/Operator.js"
-import * as PossibleVoters from "../cluster/PossibleVoters.js"
-import { NO_NODE } from "../engine/Timeline.js"
-import type { World } from "../engine/World.js"
-import type { SimNetwork } from "../network/SimNetwork.js"
-import type { Oracles } from "../oracles/Oracles.js"
-import * as FaultText from "./FaultText.js"
-import type { CrashPoint, Fault, FaultKind, Link, Target, TargetRole } from "./Scenario.js"
-import { nodeId } from "./Scenario.js"
-import { between, range } from "./SwarmFamily.js"
-import * as SwarmRestores from "./SwarmRestores.js"
+import * as Configurations from "../../raft/Configuration.ts"
+import type { State } from "../../raft/State.ts"
+import type { Host } from "../cluster/Host.ts"
+import type { Operator } from "../cluster/Operator.ts"
+import * as PossibleVoters from "../cluster/PossibleVoters.ts"
+import { NO_NODE } from "../engine/Timeline.ts"
+import type { World } from "../engine/World.ts"
+import type { SimNetwork } from "../network/SimNetwork.ts"
+import type { Oracles } from "../oracles/Oracles.ts"
+import * as FaultText from "./FaultText.ts"
+import type { CrashPoint, Fault, FaultKind, Link, Target, TargetRole } from "./Scenario.ts"
+import { nodeId } from "./Scenario.ts"
+import { between, range } from "./SwarmFamily.ts"
+import * as SwarmRestores from "./SwarmRestores.ts"
 
 type Undo = () => void
 

@@ -1,6 +1,6 @@
 /** Describes faults in words, for traces and reports. */
-import type { CrashPoint, FaultKind, Link } from "./Scenario.js"
-import { nodeId } from "./Scenario.js"
+import type { CrashPoint, FaultKind, Link } from "./Scenario.ts"
+import { nodeId } from "./Scenario.ts"
 
 const linksText = (links: ReadonlyArray<Link>): string =>
   links.map(([from, to]) => `${nodeId(from)} to ${nodeId(to)}`).join(", ")

@@ -2,13 +2,13 @@
  * Generates runs in which one disk hangs for long, while its node applies committed entries ahead
  * of it (docs/adr/0056-apply-ahead.md, oracles/HungDiskOracle.ts).
  */
-import * as Command from "../../contract/Command.js"
-import { defaultLimits } from "../../raft/Limits.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
-import * as SwarmLeases from "./SwarmLeases.js"
-import * as SwarmLimits from "./SwarmLimits.js"
+import * as Command from "../../contract/Command.ts"
+import { defaultLimits } from "../../raft/Limits.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
+import * as SwarmLeases from "./SwarmLeases.ts"
+import * as SwarmLimits from "./SwarmLimits.ts"
 
 export const NODES_LEAST = 3
 

@@ -2,9 +2,9 @@
  * Draws the audit of a run (cluster/Audit.ts), and lets files rot under running nodes. This module
  * has its own random generator, so that it does not change the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, Scenario } from "./Scenario.js"
-import { DRILLS } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, Scenario } from "./Scenario.ts"
+import { DRILLS } from "./Scenario.ts"
 
 const DRILLS_PER_MILLE = 300
 

@@ -2,11 +2,11 @@
  * In some runs, stores work in tiny batches, and keys and fields expire together. So commands meet
  * data that has expired but is not yet removed, which takes over 1,000 keys in production.
  */
-import * as Command from "../../contract/Command.js"
-import type { Application, Request } from "../Application.js"
-import type { Dice } from "../engine/Dice.js"
-import { takesBatches } from "../types/TypesApplication.js"
-import type { Scenario } from "./Scenario.js"
+import * as Command from "../../contract/Command.ts"
+import type { Application, Request } from "../Application.ts"
+import type { Dice } from "../engine/Dice.ts"
+import { takesBatches } from "../types/TypesApplication.ts"
+import type { Scenario } from "./Scenario.ts"
 
 const PRESENT_PER_MILLE = 250
 

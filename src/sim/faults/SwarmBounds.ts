@@ -2,12 +2,12 @@
  * In some runs, lets nodes reach the bounds and periods that take minutes or megabytes in
  * production: their queues are full, they fall behind with applying, and holds of snapshots end.
  */
-import * as Command from "../../contract/Command.js"
-import type { Application, Request } from "../Application.js"
-import { byName } from "../Applications.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
+import * as Command from "../../contract/Command.ts"
+import type { Application, Request } from "../Application.ts"
+import { byName } from "../Applications.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
 
 const SMALL_QUEUES_PER_MILLE = 150
 const SLOW_NODES_PER_MILLE = 150

@@ -10,9 +10,9 @@
  *
  * There are no other faults, because most of them would lead to a new election.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, Scenario } from "./Scenario.js"
-import { between, range } from "./SwarmFamily.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, Scenario } from "./Scenario.ts"
+import { between, range } from "./SwarmFamily.ts"
 
 export const NODES_LEAST = 3
 

@@ -2,8 +2,8 @@
  * Types and helpers for families of faults. A family is a function that draws one fault, or several
  * that belong together, such as a rolling restart (SwarmFaults.ts).
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, Link, Target } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, Link, Target } from "./Scenario.ts"
 
 export interface Context {
   readonly dice: Dice

@@ -1,11 +1,11 @@
 /**
  * Draws the faults of a run: single faults, and patterns in which real networks and machines fail.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind } from "./Scenario.js"
-import type { Family } from "./SwarmFamily.js"
-import { between, range, single, target } from "./SwarmFamily.js"
-import { resets } from "./SwarmSequences.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind } from "./Scenario.ts"
+import type { Family } from "./SwarmFamily.ts"
+import { between, range, single, target } from "./SwarmFamily.ts"
+import { resets } from "./SwarmSequences.ts"
 
 /** Splits the cluster into two sides that cannot reach each other. */
 const partition: Family = single(({ dice, nodes }) => {

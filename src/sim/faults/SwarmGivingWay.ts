@@ -2,10 +2,10 @@
  * Gives the nodes so little memory under `noeviction` that the values of `cached` must give way
  * (clients/LoadProgram.ts). The writes of the scenario store sessions, which must stay.
  */
-import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
-import { COMPUTED, write } from "../cache/CacheDraws.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Operation, Scenario } from "./Scenario.js"
+import * as MemoryPolicy from "../../kv/store/MemoryPolicy.ts"
+import { COMPUTED, write } from "../cache/CacheDraws.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Operation, Scenario } from "./Scenario.ts"
 
 /** Share of the runs that use `cached`. */
 const PRESENT_PER_MILLE = 500

@@ -5,9 +5,9 @@
  * of these runs the clocks differ as much as the cluster tolerates: the leader's clock is fast, and
  * the lease holders' clocks are slow. Some faults set the wall clock of the leader forward.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, LeaseUser, Scenario } from "./Scenario.js"
-import { between, range } from "./SwarmFamily.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, LeaseUser, Scenario } from "./Scenario.ts"
+import { between, range } from "./SwarmFamily.ts"
 
 /** The nodes whose programs want the lease. */
 const HOLDERS = [0, 1] as const

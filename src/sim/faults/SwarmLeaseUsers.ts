@@ -3,8 +3,8 @@
  * leases, which are locks with a TTL (cluster/LeaseUsers.ts). A separate random generator chooses
  * the programs, so that the other random choices for a seed do not change.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { LeaseUser, Scenario } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { LeaseUser, Scenario } from "./Scenario.ts"
 
 /** Share of runs with programs that use leases. */
 const PRESENT_PER_MILLE = 350

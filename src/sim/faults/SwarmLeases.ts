@@ -4,11 +4,11 @@
  * election of the next leader, clients send writes and lease reads to all nodes. A lease that is
  * slightly too long causes errors only at that time, and other runs hardly ever reach such a state.
  */
-import * as FeatureLevel from "../../raft/FeatureLevel.js"
-import type { Application, Request } from "../Application.js"
-import { requestOf } from "../Application.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, Link, Operation, Scenario } from "./Scenario.js"
+import * as FeatureLevel from "../../raft/FeatureLevel.ts"
+import type { Application, Request } from "../Application.ts"
+import { requestOf } from "../Application.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, Link, Operation, Scenario } from "./Scenario.ts"
 
 /**
  * Number of instants around each fault at which clients send one write and two reads. If several

@@ -2,11 +2,11 @@
  * Runs begin with the limits of a real node, and draw sizes that a short run reaches. A few runs
  * turn features off, as a node without a disk or a program on the core alone does.
  */
-import * as MemoryShares from "../../base/MemoryShares.js"
-import type { Limits } from "../../raft/Limits.js"
-import { defaultLimits, nodeLimits } from "../../raft/Limits.js"
-import * as Dice from "../engine/Dice.js"
-import type { Scenario } from "./Scenario.js"
+import * as MemoryShares from "../../base/MemoryShares.ts"
+import type { Limits } from "../../raft/Limits.ts"
+import { defaultLimits, nodeLimits } from "../../raft/Limits.ts"
+import * as Dice from "../engine/Dice.ts"
+import type { Scenario } from "./Scenario.ts"
 
 const TURNED_OFF_PER_MILLE = 150
 

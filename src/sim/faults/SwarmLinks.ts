@@ -1,12 +1,12 @@
 /** Generates runs whose links have a rate (network/Wire.ts). */
-import * as Command from "../../contract/Command.js"
-import { defaultLimits } from "../../raft/Limits.js"
-import type { Request } from "../Application.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, Link, Operation, Scenario } from "./Scenario.js"
-import { between, range } from "./SwarmFamily.js"
-import * as SwarmLeases from "./SwarmLeases.js"
-import * as SwarmLimits from "./SwarmLimits.js"
+import * as Command from "../../contract/Command.ts"
+import { defaultLimits } from "../../raft/Limits.ts"
+import type { Request } from "../Application.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, Link, Operation, Scenario } from "./Scenario.ts"
+import { between, range } from "./SwarmFamily.ts"
+import * as SwarmLeases from "./SwarmLeases.ts"
+import * as SwarmLimits from "./SwarmLimits.ts"
 
 export const NODES_LEAST = 3
 

@@ -2,11 +2,11 @@
  * Makes the clients of a run read in the mode `local`, and ask their node for direct reads as an
  * embedding program does. The faults of the run stay as they are.
  */
-import type { Application } from "../Application.js"
-import { requestOf } from "../Application.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Operation, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
+import type { Application } from "../Application.ts"
+import { requestOf } from "../Application.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Operation, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
 
 /** Maximum number of reads that each node gets so that it keeps asking for a read lease. */
 const STEADY_READS = 20

@@ -2,10 +2,10 @@
  * In some runs, a majority of the nodes lose their data folders. The other nodes refuse them, but
  * they accept each other. They must not elect a leader (raft/election/Election.ts).
  */
-import type { Dice } from "../engine/Dice.js"
-import * as Damage from "./Damage.js"
-import type { Fault, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
+import type { Dice } from "../engine/Dice.ts"
+import * as Damage from "./Damage.ts"
+import type { Fault, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
 
 /** Share of the runs in which the members do not change, and no disk is damaged. */
 const RUNS_PER_MILLE = 200

@@ -3,8 +3,8 @@
  * nodes, sometimes during a fault of the leader or of a new member. This file has its own random
  * generator, so that it does not affect the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, Scenario, Target } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, Scenario, Target } from "./Scenario.ts"
 
 /** Share of runs in which the members change. */
 const PRESENT_PER_MILLE = 500

@@ -4,9 +4,9 @@
  * changes both. A separate random generator is used, so that a seed's other random choices are not
  * affected.
  */
-import * as MemoryPolicy from "../../kv/store/MemoryPolicy.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Scenario } from "./Scenario.js"
+import * as MemoryPolicy from "../../kv/store/MemoryPolicy.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Scenario } from "./Scenario.ts"
 
 /** Share of runs in which nodes have memory settings. */
 const PRESENT_PER_MILLE = 300

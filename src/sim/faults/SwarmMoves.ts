@@ -3,9 +3,9 @@
  * The simulated network delivers by id, so a move separates no nodes. This module has its own
  * random generator, so that it does not change the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Scenario } from "./Scenario.js"
-import { nodeId } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Scenario } from "./Scenario.ts"
+import { nodeId } from "./Scenario.ts"
 
 const RUNS_PER_MILLE = 100
 

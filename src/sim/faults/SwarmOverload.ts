@@ -2,13 +2,13 @@
  * In some runs, clients send more writes than the disks carry, for several request timeouts. Then
  * the faults of the run meet full queues. Commands are short, so the disks are very slow.
  */
-import { defaultLimits } from "../../raft/Limits.js"
-import type { Application } from "../Application.js"
-import { byName } from "../Applications.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Operation, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
-import * as SwarmPipelines from "./SwarmPipelines.js"
+import { defaultLimits } from "../../raft/Limits.ts"
+import type { Application } from "../Application.ts"
+import { byName } from "../Applications.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Operation, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
+import * as SwarmPipelines from "./SwarmPipelines.ts"
 
 const PRESENT_PER_MILLE = 100
 

@@ -3,8 +3,8 @@
  * applications. These choices come from a random generator of their own, so that they do not change
  * the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Operation } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Operation } from "./Scenario.ts"
 
 /** Share of runs in which clients pipeline requests. */
 const PRESENT_PER_MILLE = 300

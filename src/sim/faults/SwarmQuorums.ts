@@ -3,9 +3,9 @@
  * is cut off together with exactly those nodes that must not be enough: the learners, or one half
  * of the joint configuration. So that configuration lasts, while the others may elect a leader.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
 
 export const MEMBERS = 3
 

@@ -3,13 +3,13 @@
  * hold leases, and clients write. Then one thing happens against which a rule of these leases
  * guards. SwarmLocalReads.ts adds the reads.
  */
-import * as FeatureLevel from "../../raft/FeatureLevel.js"
-import type { Application, Request } from "../Application.js"
-import { requestOf } from "../Application.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, Link, Operation, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
-import * as SwarmLeases from "./SwarmLeases.js"
+import * as FeatureLevel from "../../raft/FeatureLevel.ts"
+import type { Application, Request } from "../Application.ts"
+import { requestOf } from "../Application.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, Link, Operation, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
+import * as SwarmLeases from "./SwarmLeases.ts"
 
 export const NODES_LEAST = 3
 

@@ -4,9 +4,9 @@
  * partitions and stalls of a disk that are long enough for a node to end its connections. In
  * some runs, clocks differ and jump by so little that no majority overrules them.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
 
 const EVENTS_LIMIT = 4
 

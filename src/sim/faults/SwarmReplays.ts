@@ -8,8 +8,8 @@
  * Replays have their own random generator, so that they do not change the faults that
  * SwarmFaults.ts generates for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, Link, Operation } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, Link, Operation } from "./Scenario.ts"
 
 /** Share of runs in which a node is killed, and its old messages then arrive again. */
 const PRESENT_PER_MILLE = 250

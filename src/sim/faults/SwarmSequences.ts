@@ -2,10 +2,10 @@
  * Sequences of faults that lead a cluster into states in which consensus bugs show. Independent
  * faults rarely lead to such states.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, Link, Operation, Target } from "./Scenario.js"
-import type { Family } from "./SwarmFamily.js"
-import { between, range } from "./SwarmFamily.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, Link, Operation, Target } from "./Scenario.ts"
+import type { Family } from "./SwarmFamily.ts"
+import { between, range } from "./SwarmFamily.ts"
 
 /** Breaks connections although no process has died, in some runs repeatedly. */
 export const resets: Family = ({ atMicros, dice, forMicros, nodes }) => {

@@ -5,12 +5,12 @@
  * states, operators transfer leadership to the node that the next fault affects, clients send many
  * requests to that node, and some disk operations and messages take about an election timeout.
  */
-import type { Application, Request } from "../Application.js"
-import { requestOf } from "../Application.js"
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.js"
-import type { FaultSequence } from "./SwarmSequences.js"
-import * as SwarmSequences from "./SwarmSequences.js"
+import type { Application, Request } from "../Application.ts"
+import { requestOf } from "../Application.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.ts"
+import type { FaultSequence } from "./SwarmSequences.ts"
+import * as SwarmSequences from "./SwarmSequences.ts"
 
 /** When the first fault begins, in election timeouts. There is usually a leader by then. */
 const FIRST_TIMEOUTS = 3

@@ -3,10 +3,10 @@
  * then lack entries that it has acknowledged (raft/election/Rejoining.ts). This module has its own
  * random generator, so that it does not change the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import * as Damage from "./Damage.js"
-import type { Fault, FaultKind, Scenario } from "./Scenario.js"
-import { range } from "./SwarmFamily.js"
+import type { Dice } from "../engine/Dice.ts"
+import * as Damage from "./Damage.ts"
+import type { Fault, FaultKind, Scenario } from "./Scenario.ts"
+import { range } from "./SwarmFamily.ts"
 
 const RUNS_PER_MILLE = 250
 

@@ -3,8 +3,8 @@
  * the time (raft/LogTail.ts). This module has its own random generator, so that it does not change
  * the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Scenario } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Scenario } from "./Scenario.ts"
 
 const RUNS_PER_MILLE = 350
 

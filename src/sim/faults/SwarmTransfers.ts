@@ -3,8 +3,8 @@
  * faults. This file has its own random generator, so that it does not change the faults that
  * SwarmFaults.ts generates for a seed.
  */
-import type { Dice } from "../engine/Dice.js"
-import type { Fault, FaultKind } from "./Scenario.js"
+import type { Dice } from "../engine/Dice.ts"
+import type { Fault, FaultKind } from "./Scenario.ts"
 
 /** Share of runs with leadership transfers. */
 const PRESENT_PER_MILLE = 500

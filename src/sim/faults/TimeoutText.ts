@@ -1,6 +1,6 @@
 /** Describes the election timeouts of a scenario, which may change when a node restarts. */
-import type { Scenario } from "./Scenario.js"
-import { longestElectionTimeoutMillis } from "./Scenario.js"
+import type { Scenario } from "./Scenario.ts"
+import { longestElectionTimeoutMillis } from "./Scenario.ts"
 
 export const describe = (scenario: Scenario): string => {
   const [usual, longest] = [scenario.electionTimeoutMillis, longestElectionTimeoutMillis(scenario)]

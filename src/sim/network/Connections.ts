@@ -3,8 +3,8 @@
  * connection arrive in order if `isOrdered` is set. If the connection breaks, the messages in
  * transit are lost, and the sender is notified some time later.
  */
-import type { Timeline } from "../engine/Timeline.js"
-import type { Message } from "./SimHandshake.js"
+import type { Timeline } from "../engine/Timeline.ts"
+import type { Message } from "./SimHandshake.ts"
 
 /** The messages in transit on one connection. */
 interface Stream {

@@ -9,13 +9,13 @@
  * that runs in real time and needs timers should set a delay of at least a millisecond.
  */
 import { Effect, Layer, type Scope } from "effect"
-import * as Pieces from "../../base/bytes/Pieces.js"
-import type { Receiver } from "../../service/Network.js"
-import { Network } from "../../service/Network.js"
-import * as SeededRandom from "../../service/SeededRandom.js"
-import { FRAME_LIMIT_BYTES } from "../../wire/Frame.js"
-import * as DeliveryQueue from "./DeliveryQueue.js"
-import * as ReachablePeers from "./ReachablePeers.js"
+import * as Pieces from "../../base/bytes/Pieces.ts"
+import type { Receiver } from "../../service/Network.ts"
+import { Network } from "../../service/Network.ts"
+import * as SeededRandom from "../../service/SeededRandom.ts"
+import { FRAME_LIMIT_BYTES } from "../../wire/Frame.ts"
+import * as DeliveryQueue from "./DeliveryQueue.ts"
+import * as ReachablePeers from "./ReachablePeers.ts"
 
 /**
  * Probabilities are from 0 to 1, and apply to each payload separately. Delays are whole numbers,

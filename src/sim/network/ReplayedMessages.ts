@@ -2,9 +2,9 @@
  * Records the messages that arrive on a link during an `Echo` fault (faults/Scenario.ts). They are
  * delivered a second time when the last such fault on the link ends.
  */
-import type { Limits } from "../../raft/Limits.js"
-import * as PeerMessage from "../../wire/PeerMessage.js"
-import type { Message } from "./SimHandshake.js"
+import type { Limits } from "../../raft/Limits.ts"
+import * as PeerMessage from "../../wire/PeerMessage.ts"
+import type { Message } from "./SimHandshake.ts"
 
 /**
  * How many messages a replay may cause. Each old message may be answered. After an old rejection,

@@ -2,8 +2,8 @@
  * The network side of each simulated machine: which process runs there, and which messages have
  * arrived while it was paused.
  */
-import type { World } from "../engine/World.js"
-import type { Endpoint } from "./SimHandshake.js"
+import type { World } from "../engine/World.ts"
+import type { Endpoint } from "./SimHandshake.ts"
 
 /**
  * Maximum number of messages that wait for a paused process, or on a link with a `Clog` fault.

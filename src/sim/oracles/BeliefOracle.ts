@@ -3,11 +3,11 @@
  * entry it matches the log of the leader. These assumptions are checked directly, because a wrong
  * assumption has visible effects only if other faults happen as well.
  */
-import * as Log from "../../raft/Log.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { DurableState } from "./DurableState.js"
+import * as Log from "../../raft/Log.ts"
+import type { State } from "../../raft/State.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { DurableState } from "./DurableState.ts"
 
 /**
  * Checks that a node is right about how much of its log is durable, and how much matches the

@@ -7,18 +7,18 @@
  * These readers change no store. They send no requests and make no random choices, so a run is the
  * same with and without them.
  */
-import type { Key } from "../../contract/Key.js"
-import { LOST } from "../../kv/store/ChangeHistory.js"
-import type { Change, Position } from "../../kv/store/ChangeReader.js"
-import { ChangeReader, placeOf } from "../../kv/store/ChangeReader.js"
-import type { Store } from "../../kv/store/Store.js"
-import { isString } from "../../kv/types/Types.js"
-import type { Application } from "../Application.js"
-import type { Host } from "../cluster/Host.js"
-import type { Replica } from "../cluster/ReplicaWatch.js"
-import type { World } from "../engine/World.js"
-import { sameBytes } from "./DurableState.js"
-import type { Applied } from "./History.js"
+import type { Key } from "../../contract/Key.ts"
+import { LOST } from "../../kv/store/ChangeHistory.ts"
+import type { Change, Position } from "../../kv/store/ChangeReader.ts"
+import { ChangeReader, placeOf } from "../../kv/store/ChangeReader.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import { isString } from "../../kv/types/Types.ts"
+import type { Application } from "../Application.ts"
+import type { Host } from "../cluster/Host.ts"
+import type { Replica } from "../cluster/ReplicaWatch.ts"
+import type { World } from "../engine/World.ts"
+import { sameBytes } from "./DurableState.ts"
+import type { Applied } from "./History.ts"
 
 /** For each simulated reader of changes: the number of simulator events between two reads. */
 const PACES = [1, 61, 1_009]

@@ -3,12 +3,12 @@
  * whose only other faults are restarts: a leader stays until its own process ends, and no link
  * carries much more data than its receiver lacks.
  */
-import * as Entries from "../../raft/Entry.js"
-import type { State } from "../../raft/State.js"
-import type { PeerMessage } from "../../wire/PeerMessage.js"
-import * as Proposal from "../../wire/Proposal.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
+import * as Entries from "../../raft/Entry.ts"
+import type { State } from "../../raft/State.ts"
+import type { PeerMessage } from "../../wire/PeerMessage.ts"
+import * as Proposal from "../../wire/Proposal.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
 
 /** Maximum bytes that a link may carry, as a multiple of the bytes that were lacking. */
 const SENT_FACTOR = 1.25

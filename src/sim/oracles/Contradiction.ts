@@ -5,9 +5,9 @@
  * omitted operation may have taken effect between its call and its return, or not at all. The
  * remaining operations contradict each other in either case.
  */
-import * as Ddmin from "../report/Ddmin.js"
-import type { Operation, Specification } from "./LinearizabilitySearch.js"
-import * as Search from "./LinearizabilitySearch.js"
+import * as Ddmin from "../report/Ddmin.ts"
+import type { Operation, Specification } from "./LinearizabilitySearch.ts"
+import * as Search from "./LinearizabilitySearch.ts"
 
 /**
  * Maximum number of states that one linearizability search may remember. Each search checks that

@@ -3,12 +3,12 @@
  * simulator keeps this record when the node crashes. After a restart, the state that the node
  * recovers from its disk must match the record.
  */
-import type { HardState, Write } from "../../raft/Action.js"
-import type { Entry } from "../../raft/Entry.js"
-import * as Entries from "../../raft/Entry.js"
-import type { EntryId, Term } from "../../raft/EntryId.js"
-import * as EntryIds from "../../raft/EntryId.js"
-import type { Recovered } from "../../service/Storage.js"
+import type { HardState, Write } from "../../raft/Action.ts"
+import type { Entry } from "../../raft/Entry.ts"
+import * as Entries from "../../raft/Entry.ts"
+import type { EntryId, Term } from "../../raft/EntryId.ts"
+import * as EntryIds from "../../raft/EntryId.ts"
+import type { Recovered } from "../../service/Storage.ts"
 
 export class DurableState {
   hardState: HardState = { term: 0, vote: undefined }

@@ -2,11 +2,11 @@
  * Checks that the successor of a dead leader is elected at once, in runs whose messages and disks
  * are quick (faults/SwarmFailovers.ts). The time counts from when a majority is free to vote.
  */
-import * as Quorum from "../../raft/election/Quorum.js"
-import type { NodeId } from "../../raft/Event.js"
-import type { State } from "../../raft/State.js"
-import { NO_NODE } from "../engine/Timeline.js"
-import type { World } from "../engine/World.js"
+import * as Quorum from "../../raft/election/Quorum.ts"
+import type { NodeId } from "../../raft/Event.ts"
+import type { State } from "../../raft/State.ts"
+import { NO_NODE } from "../engine/Timeline.ts"
+import type { World } from "../engine/World.ts"
 
 /** An election without a collision takes less than this part of a heartbeat interval. */
 const QUICK_HEARTBEATS = 0.8

@@ -3,7 +3,7 @@
  * nodes applied. HistoryChecker.ts compares the two. Times such as `calledAt` are sequence numbers
  * of simulator events, not clock times, so that no two calls have the same time by accident.
  */
-import type { Committed, Request } from "../Application.js"
+import type { Committed, Request } from "../Application.ts"
 
 export interface Call {
   readonly id: number

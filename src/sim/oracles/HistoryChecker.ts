@@ -10,9 +10,9 @@
  *
  * Takes O(n log n) time for n operations. Text is only created for a violation.
  */
-import * as FeatureLevel from "../../raft/FeatureLevel.js"
-import type { Application, Model } from "../Application.js"
-import type { Applied, Call, History } from "./History.js"
+import * as FeatureLevel from "../../raft/FeatureLevel.ts"
+import type { Application, Model } from "../Application.ts"
+import type { Applied, Call, History } from "./History.ts"
 
 export interface Violation {
   readonly oracle:

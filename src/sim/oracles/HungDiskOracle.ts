@@ -3,12 +3,12 @@
  * (faults/SwarmAhead.ts). Every node applies what is committed while it has room, no transfer holds
  * up writes for long, and a term that no disk has stored deposes no leader.
  */
-import type { Entry } from "../../raft/Entry.js"
-import { sizeBytes } from "../../raft/Entry.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
-import type { Scenario } from "../faults/Scenario.js"
-import type { DurableState } from "./DurableState.js"
+import type { Entry } from "../../raft/Entry.ts"
+import { sizeBytes } from "../../raft/Entry.ts"
+import type { State } from "../../raft/State.ts"
+import type { World } from "../engine/World.ts"
+import type { Scenario } from "../faults/Scenario.ts"
+import type { DurableState } from "./DurableState.ts"
 
 /**
  * Number of election timeouts within which a node must apply an entry. It may be cut off for one of

@@ -2,12 +2,12 @@
  * Checks the invariants that concern only leaders: what they commit, what they assume about the
  * logs of their followers, and which rounds they take as confirmed.
  */
-import * as Log from "../../raft/Log.js"
-import type * as Raft from "../../raft/Raft.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { DurableState } from "./DurableState.js"
+import * as Log from "../../raft/Log.ts"
+import type * as Raft from "../../raft/Raft.ts"
+import type { State } from "../../raft/State.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { DurableState } from "./DurableState.ts"
 
 /**
  * Checks that a leader does not commit entries of earlier terms by counting their copies, but only

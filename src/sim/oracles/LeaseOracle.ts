@@ -3,8 +3,8 @@
  * all others (access/leases). The holder of a lease must be told to stop before the next holder
  * begins. No program may get a value that was computed before the key was invalidated.
  */
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
 
 interface Working {
   readonly node: number

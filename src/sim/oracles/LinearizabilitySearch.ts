@@ -16,10 +16,10 @@
  * operation B lead to the same state as B alone. Then the search abandons the order with A, because
  * it cannot explain more answers than the order without A.
  */
-import type { Operation, Problem, Specification } from "./Linearization.js"
-import * as Linearization from "./Linearization.js"
+import type { Operation, Problem, Specification } from "./Linearization.ts"
+import * as Linearization from "./Linearization.ts"
 
-export type { Operation, Problem, Specification, State } from "./Linearization.js"
+export type { Operation, Problem, Specification, State } from "./Linearization.ts"
 
 /** The result of a search. */
 export type Verdict<Request, Answer> =

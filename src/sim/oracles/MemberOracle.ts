@@ -5,15 +5,15 @@
  * by such a majority. Every node must use the last configuration in its log. A node may stop
  * because it was removed only if it really is not a member.
  */
-import type { Configuration } from "../../raft/Configuration.js"
-import * as Configurations from "../../raft/Configuration.js"
-import type { Entry } from "../../raft/Entry.js"
-import type { Log } from "../../raft/Log.js"
-import * as Logs from "../../raft/Log.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { DurableState } from "./DurableState.js"
+import type { Configuration } from "../../raft/Configuration.ts"
+import * as Configurations from "../../raft/Configuration.ts"
+import type { Entry } from "../../raft/Entry.ts"
+import type { Log } from "../../raft/Log.ts"
+import * as Logs from "../../raft/Log.ts"
+import type { State } from "../../raft/State.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { DurableState } from "./DurableState.ts"
 
 /**
  * Whether `ids` include a majority of `set`. Does not use the quorum code in raft/, because this

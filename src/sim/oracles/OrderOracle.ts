@@ -2,9 +2,9 @@
  * Checks that the term, the commit index and the applied index of a node never decrease, and that
  * its vote does not change within a term.
  */
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
+import type { State } from "../../raft/State.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
 
 type Known = Pick<State, "term" | "vote" | "commit" | "applied">
 

@@ -2,10 +2,10 @@
  * Checks that of two nodes that ask for pre-votes at once, the lower rank gives way
  * (raft/election/Rank.ts). It takes the ranks from the requests of the two nodes.
  */
-import type { NodeId } from "../../raft/Event.js"
-import type { PreVoteRequest } from "../../raft/Message.js"
-import type * as Raft from "../../raft/Raft.js"
-import type { World } from "../engine/World.js"
+import type { NodeId } from "../../raft/Event.ts"
+import type { PreVoteRequest } from "../../raft/Message.ts"
+import type * as Raft from "../../raft/Raft.ts"
+import type { World } from "../engine/World.ts"
 
 /** Positive if the first request has the more up-to-date log. */
 const compareLogs = ({ last: one }: PreVoteRequest, { last: other }: PreVoteRequest): number =>

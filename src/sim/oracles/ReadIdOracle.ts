@@ -3,8 +3,8 @@
  * not reuse the ids of earlier processes of its node. Otherwise a late reply to an old request
  * could answer a new one, with an index that is too low.
  */
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
 
 export class ReadIdOracle {
   readonly #world: World

@@ -2,11 +2,11 @@
  * Checks that a read reflects everything that was committed when it was requested. Compares log
  * indexes, not values, so an outdated read is found even if its key was not written to.
  */
-import * as LeaderLease from "../../raft/reads/LeaderLease.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
-import type { Operation } from "../faults/Scenario.js"
-import * as StateMarks from "./StateMarks.js"
+import * as LeaderLease from "../../raft/reads/LeaderLease.ts"
+import type { State } from "../../raft/State.ts"
+import type { World } from "../engine/World.ts"
+import type { Operation } from "../faults/Scenario.ts"
+import * as StateMarks from "./StateMarks.ts"
 
 /** What had happened when a read was requested. */
 export interface Known {

@@ -5,9 +5,9 @@
  * order. As soon as a newer process of the node has committed a command, those of its older
  * processes no longer take effect.
  */
-import type { Plain } from "../../raft/Entry.js"
-import * as Proposal from "../../wire/Proposal.js"
-import type { Committed } from "../Application.js"
+import type { Plain } from "../../raft/Entry.ts"
+import * as Proposal from "../../wire/Proposal.ts"
+import type { Committed } from "../Application.ts"
 
 export class SessionModel {
   /**

@@ -4,15 +4,15 @@
  * or restore a snapshot at the same index must have the same state there.
  */
 import { Effect } from "effect"
-import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
-import type { Compact, InstallSnapshot } from "../../raft/Action.js"
-import type { Entry } from "../../raft/Entry.js"
-import type { EntryId } from "../../raft/EntryId.js"
-import type { Snapshot } from "../../raft/snapshots/Snapshot.js"
-import type { Snapshots, Storage } from "../../service/Storage.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { MemberOracle } from "./MemberOracle.js"
+import * as SnapshotFiles from "../../node/log/SnapshotFiles.ts"
+import type { Compact, InstallSnapshot } from "../../raft/Action.ts"
+import type { Entry } from "../../raft/Entry.ts"
+import type { EntryId } from "../../raft/EntryId.ts"
+import type { Snapshot } from "../../raft/snapshots/Snapshot.ts"
+import type { Snapshots, Storage } from "../../service/Storage.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { MemberOracle } from "./MemberOracle.ts"
 
 export type OnStep = (step: "receiving" | "installing") => void
 

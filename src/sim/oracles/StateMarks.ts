@@ -3,21 +3,21 @@
  * change of leader, and counts them in coverage counters (engine/Marks.ts). Also describes the
  * states for the trace of a run.
  */
-import * as Configurations from "../../raft/Configuration.js"
-import * as Quorum from "../../raft/election/Quorum.js"
-import type { Term } from "../../raft/EntryId.js"
-import * as Log from "../../raft/Log.js"
-import * as LeaderLease from "../../raft/reads/LeaderLease.js"
-import * as ReadLease from "../../raft/reads/ReadLease.js"
-import type { Progress } from "../../raft/replication/Progress.js"
-import * as LogCompaction from "../../raft/snapshots/LogCompaction.js"
-import type { State } from "../../raft/State.js"
-import type { Forward } from "../../wire/PeerMessage.js"
-import * as Proposal from "../../wire/Proposal.js"
-import type { Marks } from "../engine/Marks.js"
-import type { Recorder } from "../engine/Recorder.js"
-import type { NodeState } from "../engine/Trace.js"
-import type { Operation } from "../faults/Scenario.js"
+import * as Configurations from "../../raft/Configuration.ts"
+import * as Quorum from "../../raft/election/Quorum.ts"
+import type { Term } from "../../raft/EntryId.ts"
+import * as Log from "../../raft/Log.ts"
+import * as LeaderLease from "../../raft/reads/LeaderLease.ts"
+import * as ReadLease from "../../raft/reads/ReadLease.ts"
+import type { Progress } from "../../raft/replication/Progress.ts"
+import * as LogCompaction from "../../raft/snapshots/LogCompaction.ts"
+import type { State } from "../../raft/State.ts"
+import type { Forward } from "../../wire/PeerMessage.ts"
+import * as Proposal from "../../wire/Proposal.ts"
+import type { Marks } from "../engine/Marks.ts"
+import type { Recorder } from "../engine/Recorder.ts"
+import type { NodeState } from "../engine/Trace.ts"
+import type { Operation } from "../faults/Scenario.ts"
 
 /**
  * Counts the noteworthy moments between `before` and `state`, two successive states of a process.

@@ -3,16 +3,16 @@
  * what is recovered after a restart.
  */
 import { Effect, Exit } from "effect"
-import type { Write } from "../../raft/Action.js"
-import type { Entry } from "../../raft/Entry.js"
-import * as Entries from "../../raft/Entry.js"
-import type { EntryId, Term } from "../../raft/EntryId.js"
-import { Log } from "../../raft/Log.js"
-import type { Recovered, Storage } from "../../service/Storage.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { DurableState } from "./DurableState.js"
-import type { OnStep, SnapshotOracle } from "./SnapshotOracle.js"
+import type { Write } from "../../raft/Action.ts"
+import type { Entry } from "../../raft/Entry.ts"
+import * as Entries from "../../raft/Entry.ts"
+import type { EntryId, Term } from "../../raft/EntryId.ts"
+import { Log } from "../../raft/Log.ts"
+import type { Recovered, Storage } from "../../service/Storage.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { DurableState } from "./DurableState.ts"
+import type { OnStep, SnapshotOracle } from "./SnapshotOracle.ts"
 
 /**
  * The key of an entry in `#entries`. The terms and indexes of a simulated run are so small that

@@ -3,11 +3,11 @@
  * `TimeoutNow` only to a node that has its whole log. If the transfer fails, the leader must give
  * it up and continue to lead.
  */
-import * as Log from "../../raft/Log.js"
-import type { State } from "../../raft/State.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { DurableState } from "./DurableState.js"
+import * as Log from "../../raft/Log.ts"
+import type { State } from "../../raft/State.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { DurableState } from "./DurableState.ts"
 
 /** How long a transfer may take before it has succeeded or was given up, in election timeouts. */
 const LIMIT_TIMEOUTS = 2

@@ -3,11 +3,11 @@
  * time from before its call, and the log's clock is never ahead. The model checks that keys expire
  * by that clock. Wall clocks differ, so the slowest and the fastest of them set the tolerance.
  */
-import * as Command from "../../contract/Command.js"
-import type { Host } from "../cluster/Host.js"
-import * as SimClock from "../engine/SimClock.js"
-import type { World } from "../engine/World.js"
-import type { Applied, Call } from "./History.js"
+import * as Command from "../../contract/Command.ts"
+import type { Host } from "../cluster/Host.ts"
+import * as SimClock from "../engine/SimClock.ts"
+import type { World } from "../engine/World.ts"
+import type { Applied, Call } from "./History.ts"
 
 export class TtlOracle {
   readonly #world: World

@@ -4,13 +4,13 @@
  * what is left by the time of the log, and must be within 50 ms of what is left by the leader's
  * clock (docs/reference/consistency.md#ttl).
  */
-import type { Host } from "../cluster/Host.js"
-import type { World } from "../engine/World.js"
-import type { LogView } from "./LogView.js"
-import type { Words } from "./RedisRequests.js"
-import type { Reply } from "./Replies.js"
-import * as Replies from "./Replies.js"
-import type { LeaderTime, Moment } from "./Transcript.js"
+import type { Host } from "../cluster/Host.ts"
+import type { World } from "../engine/World.ts"
+import type { LogView } from "./LogView.ts"
+import type { Words } from "./RedisRequests.ts"
+import type { Reply } from "./Replies.ts"
+import * as Replies from "./Replies.ts"
+import type { LeaderTime, Moment } from "./Transcript.ts"
 
 /** The promised bound, and a millisecond for each clock that is rounded. */
 const BOUND_MILLIS = 50 + 3

@@ -2,17 +2,17 @@
  * A simulated Redis client, for the life of one connection. It sends pipelines, sometimes without
  * waiting for the last, and leaves at any moment: by closing its sending side, or by a reset.
  */
-import type { Dice } from "../engine/Dice.js"
-import { EPOCH_MILLIS } from "../engine/SimClock.js"
-import type { SimScheduler } from "../engine/SimScheduler.js"
-import { NO_NODE } from "../engine/Timeline.js"
-import type { World } from "../engine/World.js"
-import type { Request } from "./RedisRequests.js"
-import * as RedisRequests from "./RedisRequests.js"
-import * as Replies from "./Replies.js"
-import type { Ending } from "./SimSocket.js"
-import { SimSocket } from "./SimSocket.js"
-import type { LeaderTime, Moment, Transcript } from "./Transcript.js"
+import type { Dice } from "../engine/Dice.ts"
+import { EPOCH_MILLIS } from "../engine/SimClock.ts"
+import type { SimScheduler } from "../engine/SimScheduler.ts"
+import { NO_NODE } from "../engine/Timeline.ts"
+import type { World } from "../engine/World.ts"
+import type { Request } from "./RedisRequests.ts"
+import * as RedisRequests from "./RedisRequests.ts"
+import * as Replies from "./Replies.ts"
+import type { Ending } from "./SimSocket.ts"
+import { SimSocket } from "./SimSocket.ts"
+import type { LeaderTime, Moment, Transcript } from "./Transcript.ts"
 
 /** Mean times between two pipelines, and until a client leaves. */
 const GAPS_MICROS = [20_000, 80_000] as const

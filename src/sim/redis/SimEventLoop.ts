@@ -2,10 +2,10 @@
  * The event loop of a simulated process (service/EventLoop.ts). Simulated time stands still within
  * a turn, so the seed decides when the monotonic clock leaps, and thereby where a time slice ends.
  */
-import type { EventLoop } from "../../service/EventLoop.js"
-import type { Host } from "../cluster/Host.js"
-import type { Dice } from "../engine/Dice.js"
-import type { World } from "../engine/World.js"
+import type { EventLoop } from "../../service/EventLoop.ts"
+import type { Host } from "../cluster/Host.ts"
+import type { Dice } from "../engine/Dice.ts"
+import type { World } from "../engine/World.ts"
 
 /** The share of the clock's readings at which it leaps, in a fast, a usual and a slow process. */
 const LEAPS_PER_MILLE = [0, 30, 200] as const

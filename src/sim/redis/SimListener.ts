@@ -1,7 +1,7 @@
 /** The Redis port of a simulated process (`Listener` in service/Socket.ts). */
 import { Effect } from "effect"
-import type { Acceptor, Bound } from "../../service/Socket.js"
-import type { SimSocket } from "./SimSocket.js"
+import type { Acceptor, Bound } from "../../service/Socket.ts"
+import type { SimSocket } from "./SimSocket.ts"
 
 const PORT = 6379
 

@@ -7,11 +7,11 @@
  * (docs/reference/consistency.md#a-write-that-has-timed-out). A node cannot know whether a close is
  * on its way, so an old write counts even if its connection stays open.
  */
-import type { Sender } from "../../node/requests/Sender.js"
-import type { HeldWrites } from "../../redis/server/HeldWrites.js"
-import type { World } from "../engine/World.js"
-import * as RedisRequests from "./RedisRequests.js"
-import type { Call } from "./Transcript.js"
+import type { Sender } from "../../node/requests/Sender.ts"
+import type { HeldWrites } from "../../redis/server/HeldWrites.ts"
+import type { World } from "../engine/World.ts"
+import * as RedisRequests from "./RedisRequests.ts"
+import type { Call } from "./Transcript.ts"
 
 const OLD_MILLIS = 50
 

@@ -1,7 +1,7 @@
 /** The result of a simulated run. */
-import type { DecisionLog } from "../engine/DecisionLog.js"
-import type { TraceEvent } from "../engine/Trace.js"
-import type { Scenario } from "../faults/Scenario.js"
+import type { DecisionLog } from "../engine/DecisionLog.ts"
+import type { TraceEvent } from "../engine/Trace.ts"
+import type { Scenario } from "../faults/Scenario.ts"
 
 /** A violation of an invariant. */
 export interface Violation {

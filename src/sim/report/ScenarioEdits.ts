@@ -3,10 +3,10 @@
  * occurs. The shrinker does (Shrink.ts).
  */
 import { Struct } from "effect"
-import * as SnapshotFiles from "../../node/log/SnapshotFiles.js"
-import * as State from "../../raft/State.js"
-import type { Fault, FaultKind, Operation, Scenario, Target } from "../faults/Scenario.js"
-import type { Violation } from "./Report.js"
+import * as SnapshotFiles from "../../node/log/SnapshotFiles.ts"
+import * as State from "../../raft/State.ts"
+import type { Fault, FaultKind, Operation, Scenario, Target } from "../faults/Scenario.ts"
+import type { Violation } from "./Report.ts"
 
 export type Edit = (scenario: Scenario) => Scenario
 

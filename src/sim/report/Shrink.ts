@@ -9,17 +9,17 @@
  * smaller or the budget is used up. The budget counts runs and their events, not time, so that the
  * same failure shrinks to the same result everywhere.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Application } from "../Application.js"
-import type { Decision, DecisionLog } from "../engine/DecisionLog.js"
-import * as Decisions from "../engine/DecisionLog.js"
-import { Recorder } from "../engine/Recorder.js"
-import * as Damage from "../faults/Damage.js"
-import type { Scenario } from "../faults/Scenario.js"
-import * as Simulation from "../Simulation.js"
-import { ddmin } from "./Ddmin.js"
-import type { Report, Violation } from "./Report.js"
-import * as ScenarioEdits from "./ScenarioEdits.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Application } from "../Application.ts"
+import type { Decision, DecisionLog } from "../engine/DecisionLog.ts"
+import * as Decisions from "../engine/DecisionLog.ts"
+import { Recorder } from "../engine/Recorder.ts"
+import * as Damage from "../faults/Damage.ts"
+import type { Scenario } from "../faults/Scenario.ts"
+import * as Simulation from "../Simulation.ts"
+import { ddmin } from "./Ddmin.ts"
+import type { Report, Violation } from "./Report.ts"
+import * as ScenarioEdits from "./ScenarioEdits.ts"
 
 /** The size of the smallest failing run so far. */
 export interface Progress {

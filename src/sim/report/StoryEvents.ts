@@ -3,8 +3,8 @@
  * summary shows only the effects of timers and messages. The exception is the last delivered
  * message, which is shown itself.
  */
-import type { Role } from "../../raft/State.js"
-import type { NodeState, TraceEvent } from "../engine/Trace.js"
+import type { Role } from "../../raft/State.ts"
+import type { NodeState, TraceEvent } from "../engine/Trace.ts"
 
 export interface StoryEvent {
   readonly atMicros: number

@@ -3,10 +3,10 @@
  * arrows, and the violation in words. The page is one file that loads nothing else, so that it can
  * be attached to an issue and still be opened years later. Its script is in page/.
  */
-import { html } from "../../base/Html.js"
-import * as PageBundle from "./PageBundle.js"
-import type { Report } from "./Report.js"
-import * as TracePageData from "./TracePageData.js"
+import { html } from "../../base/Html.ts"
+import * as PageBundle from "./PageBundle.ts"
+import type { Report } from "./Report.ts"
+import * as TracePageData from "./TracePageData.ts"
 
 const help: ReadonlyArray<readonly [keys: ReadonlyArray<string>, what: string]> = [
   [["←", "→"], "previous or next event (with a filter: previous or next match)"],

@@ -2,10 +2,10 @@
  * Converts the report of a simulated run to the data that is embedded in its trace page
  * (TracePage.ts).
  */
-import { nodeId } from "../faults/Scenario.js"
-import * as EventRows from "./page/EventRows.js"
-import type { PageData } from "./page/PageData.js"
-import type { Report } from "./Report.js"
+import { nodeId } from "../faults/Scenario.ts"
+import * as EventRows from "./page/EventRows.ts"
+import type { PageData } from "./page/PageData.ts"
+import type { Report } from "./Report.ts"
 
 const namesOf = (event: Report["trace"][number]): ReadonlyArray<string> => {
   if ("nodes" in event) return event.nodes

@@ -2,15 +2,15 @@
  * Requests that run, load, kill and flush scripts and functions. They turn what they see into data,
  * so a reply that differs between replicas makes their states differ.
  */
-import { sha1 } from "../../base/bytes/Sha1.js"
-import * as Command from "../../contract/Command.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import * as Machine from "../../kv/Machine.js"
-import { Store } from "../../kv/store/Store.js"
-import { NEWEST } from "../../raft/FeatureLevel.js"
-import type { Draw } from "../Application.js"
-import { oneOf, weighted } from "../cache/CacheDraws.js"
-import * as Counter from "../clients/Counter.js"
+import { sha1 } from "../../base/bytes/Sha1.ts"
+import * as Command from "../../contract/Command.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import * as Machine from "../../kv/Machine.ts"
+import { Store } from "../../kv/store/Store.ts"
+import { NEWEST } from "../../raft/FeatureLevel.ts"
+import type { Draw } from "../Application.ts"
+import { oneOf, weighted } from "../cache/CacheDraws.ts"
+import * as Counter from "../clients/Counter.ts"
 
 /** Each gets a key for its result, and a random command as its arguments. */
 const SCRIPTS: ReadonlyArray<string> = [

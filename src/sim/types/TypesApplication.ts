@@ -4,14 +4,14 @@
  * replies are right. So its model is not written a second time. It is the same code without faults,
  * pauses and snapshots, and with another layout of memory, on which no reply may depend.
  */
-import { NodeStore } from "../../access/node/LocalStore.js"
-import type { Batches, Limits } from "../../kv/Limits.js"
-import * as Layout from "../../kv/memory/Layout.js"
-import type { Application } from "../Application.js"
-import * as CacheApplication from "../cache/CacheApplication.js"
-import * as EntryModel from "../cache/EntryModel.js"
-import * as TypesModel from "./TypesModel.js"
-import * as TypesRequests from "./TypesRequests.js"
+import { NodeStore } from "../../access/node/LocalStore.ts"
+import type { Batches, Limits } from "../../kv/Limits.ts"
+import * as Layout from "../../kv/memory/Layout.ts"
+import type { Application } from "../Application.ts"
+import * as CacheApplication from "../cache/CacheApplication.ts"
+import * as EntryModel from "../cache/EntryModel.ts"
+import * as TypesModel from "./TypesModel.ts"
+import * as TypesRequests from "./TypesRequests.ts"
 
 /**
  * The limits are low enough that entries pause and reads are deferred, but high enough that few are

@@ -2,15 +2,15 @@
  * The model of the application "types": the store's own code, without faults and pauses. Only the
  * rule by which the log decides a long script is written a second time (kv/scripts/Trial.ts).
  */
-import type { NodeStore } from "../../access/node/LocalStore.js"
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { StepsTo } from "../../base/Steps.js"
-import * as Command from "../../contract/Command.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { Outcome, Trial } from "../../kv/scripts/Trial.js"
-import type { Store } from "../../kv/store/Store.js"
-import type { Committed, Model } from "../Application.js"
-import * as CacheApplication from "../cache/CacheApplication.js"
+import type { NodeStore } from "../../access/node/LocalStore.ts"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { StepsTo } from "../../base/Steps.ts"
+import * as Command from "../../contract/Command.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { Outcome, Trial } from "../../kv/scripts/Trial.ts"
+import type { Store } from "../../kv/store/Store.ts"
+import type { Committed, Model } from "../Application.ts"
+import * as CacheApplication from "../cache/CacheApplication.ts"
 
 const NO_VERDICT = EncodedReply.error("the log has no verdict for this script")
 

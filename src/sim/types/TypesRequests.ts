@@ -2,17 +2,17 @@
  * The requests of simulated clients in the application "types". They are generated from the syntax
  * of each command, so a new command is tested as soon as it is in kv/CommandTable.ts.
  */
-import * as Command from "../../contract/Command.js"
-import { reword } from "../../contract/LoggedRequest.js"
-import type { DataCommand } from "../../kv/commands/DataCommand.js"
-import type { Argument } from "../../kv/commands/Syntax.js"
-import * as CommandTable from "../../kv/CommandTable.js"
-import type { Draw } from "../Application.js"
-import type { Make, Word } from "../cache/CacheDraws.js"
-import { oneOf, weighted } from "../cache/CacheDraws.js"
-import { drawAll, isDangerous, predictable } from "../cache/DescribedRequests.js"
-import * as ScriptRequests from "./ScriptRequests.js"
-import { keysFor, NEXT_NUMBER, NUMBERED_STREAM, wordFor } from "./TypesWords.js"
+import * as Command from "../../contract/Command.ts"
+import { reword } from "../../contract/LoggedRequest.ts"
+import type { DataCommand } from "../../kv/commands/DataCommand.ts"
+import type { Argument } from "../../kv/commands/Syntax.ts"
+import * as CommandTable from "../../kv/CommandTable.ts"
+import type { Draw } from "../Application.ts"
+import type { Make, Word } from "../cache/CacheDraws.ts"
+import { oneOf, weighted } from "../cache/CacheDraws.ts"
+import { drawAll, isDangerous, predictable } from "../cache/DescribedRequests.ts"
+import * as ScriptRequests from "./ScriptRequests.ts"
+import { keysFor, NEXT_NUMBER, NUMBERED_STREAM, wordFor } from "./TypesWords.ts"
 
 type MakeWords = (id: number, draw: Draw) => Command.Words
 

@@ -2,16 +2,16 @@
  * Random keys and arguments for the commands of lists, sets, sorted sets and streams, by the name
  * of the argument in the command's syntax. There are few of each, so that requests meet.
  */
-import type { DataCommand } from "../../kv/commands/DataCommand.js"
-import type { Argument } from "../../kv/commands/Syntax.js"
-import { Crc64 } from "../../kv/rdb/Crc64.js"
-import { Type, Version, VERSION_BYTES } from "../../kv/rdb/Format.js"
-import { Output } from "../../kv/rdb/Output.js"
-import { types } from "../../kv/types/Types.js"
-import type { Draw } from "../Application.js"
-import type { DrawKey, DrawWord } from "../cache/ArgumentDraws.js"
-import * as ArgumentDraws from "../cache/ArgumentDraws.js"
-import { hashKey, oneOf, valueOf, weighted } from "../cache/CacheDraws.js"
+import type { DataCommand } from "../../kv/commands/DataCommand.ts"
+import type { Argument } from "../../kv/commands/Syntax.ts"
+import { Crc64 } from "../../kv/rdb/Crc64.ts"
+import { Type, Version, VERSION_BYTES } from "../../kv/rdb/Format.ts"
+import { Output } from "../../kv/rdb/Output.ts"
+import { types } from "../../kv/types/Types.ts"
+import type { Draw } from "../Application.ts"
+import type { DrawKey, DrawWord } from "../cache/ArgumentDraws.ts"
+import * as ArgumentDraws from "../cache/ArgumentDraws.ts"
+import { hashKey, oneOf, valueOf, weighted } from "../cache/CacheDraws.ts"
 
 /** The stream whose ids are never the time of the log, so that other commands can guess them. */
 export const NUMBERED_STREAM = "x1"

@@ -3,12 +3,12 @@
  * The next leader could then decide otherwise, but that needs too many faults at once for a run to
  * wait for it.
  */
-import * as Command from "../../contract/Command.js"
-import type { State } from "../../raft/State.js"
-import type { Committed } from "../Application.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
-import type { DurableState } from "../oracles/DurableState.js"
+import * as Command from "../../contract/Command.ts"
+import type { State } from "../../raft/State.ts"
+import type { Committed } from "../Application.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
+import type { DurableState } from "../oracles/DurableState.ts"
 
 /** Called when a node decides a trial by the verdict at `index`. */
 export const checkUsed = (

@@ -2,12 +2,12 @@
  * Checks the waiters of blocking commands (access/waiters) from outside: by the pops that they
  * propose, by their answers, and by the stores. Every item is unique.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { Key } from "../../contract/Key.js"
-import * as EncodedReply from "../../contract/replies/EncodedReply.js"
-import type { WriteOutcome } from "../../node/Node.js"
-import type { World } from "../engine/World.js"
-import { nodeId } from "../faults/Scenario.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { Key } from "../../contract/Key.ts"
+import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
+import type { WriteOutcome } from "../../node/Node.ts"
+import type { World } from "../engine/World.ts"
+import { nodeId } from "../faults/Scenario.ts"
 
 /** One blocking request. */
 export interface Watched {

@@ -1,13 +1,13 @@
 /** Tests an application's own state machine on simulated clusters under faults. */
 import { Arbitrary, Effect, Result } from "effect"
-import type * as Api from "../../api/Machine.js"
-import type { SchemaOf } from "../../cache/Schemas.js"
-import * as StoredJson from "../../cache/StoredJson.js"
-import { rulesOf } from "../../effect/Rules.js"
-import type { StateMachine } from "../../effect/StateMachine.js"
-import * as Check from "../../sim/Check.js"
-import * as MachineApplication from "../MachineApplication.js"
-import * as TestOptions from "../TestOptions.js"
+import type * as Api from "../../api/Machine.ts"
+import type { SchemaOf } from "../../cache/Schemas.ts"
+import * as StoredJson from "../../cache/StoredJson.ts"
+import { rulesOf } from "../../effect/Rules.ts"
+import type { StateMachine } from "../../effect/StateMachine.ts"
+import * as Check from "../../sim/Check.ts"
+import * as MachineApplication from "../MachineApplication.ts"
+import * as TestOptions from "../TestOptions.ts"
 
 export interface CheckOptions<State, Command>
   extends Omit<Api.CheckOptions<State, Command>, "command">

@@ -4,11 +4,11 @@
  * processes of `simulate` need nothing special for them.
  */
 import { Clock, Context, Data, Deferred, Effect, Exit, Layer, Schedule, Scope } from "effect"
-import * as TestClocks from "../../api/TestClocks.js"
-import { layerClient, RaftCache } from "../../cache/Api.js"
-import { tagOf } from "../../machine/Replicated.js"
-import type { Cluster, Internals, Process } from "../promise/Api.js"
-import * as Simulated from "../promise/ProcessEnded.js"
+import * as TestClocks from "../../api/TestClocks.ts"
+import { layerClient, RaftCache } from "../../cache/Api.ts"
+import { tagOf } from "../../machine/Replicated.ts"
+import type { Cluster, Internals, Process } from "../promise/Api.ts"
+import * as Simulated from "../promise/ProcessEnded.ts"
 
 /**
  * The process in which a program ran has crashed or was stopped, and this has ended the program.

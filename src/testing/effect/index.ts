@@ -2,4 +2,4 @@
  * `raftcache/testing`: tests applications on simulated clusters. It needs nothing but `effect`, and
  * works with vitest and other test runners.
  */
-export * as ClusterTest from "./ClusterTest.js"
+export * as ClusterTest from "./ClusterTest.ts"

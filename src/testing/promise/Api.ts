@@ -1,9 +1,9 @@
 /** The types of `raftcache/promise/testing`. They name nothing of Effect. */
-import type { Fault } from "../../api/Faults.js"
-import type { Duration } from "../../promise/Requests.js"
+import type { Fault } from "../../api/Faults.ts"
+import type { Duration } from "../../promise/Requests.ts"
 
 export type { Fault }
-export type { CheckOptions, Draw } from "../../api/Machine.js"
+export type { CheckOptions, Draw } from "../../api/Machine.ts"
 
 /** The options of `simulate`. */
 export interface Options {

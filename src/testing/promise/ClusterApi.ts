@@ -1,16 +1,16 @@
 /** The `Cluster` that a test gets. Each call takes effect as an event of the simulation. */
-import { NO_NODE } from "../../sim/engine/Timeline.js"
-import { captureCallers, programLine } from "../RealWaits.js"
-import type { Cluster, Internals } from "./Api.js"
-import { CLUSTER } from "./History.js"
-import { ProcessEnded } from "./ProcessEnded.js"
-import { HOST } from "./RedisPorts.js"
-import type { Run } from "./Run.js"
-import * as Seam from "./Seam.js"
-import { millisOf } from "./Settings.js"
-import type { SimMachine } from "./SimMachine.js"
-import type { Outcome, SimProcess } from "./SimProcess.js"
-import * as Turns from "./Turns.js"
+import { NO_NODE } from "../../sim/engine/Timeline.ts"
+import { captureCallers, programLine } from "../RealWaits.ts"
+import type { Cluster, Internals } from "./Api.ts"
+import { CLUSTER } from "./History.ts"
+import { ProcessEnded } from "./ProcessEnded.ts"
+import { HOST } from "./RedisPorts.ts"
+import type { Run } from "./Run.ts"
+import * as Seam from "./Seam.ts"
+import { millisOf } from "./Settings.ts"
+import type { SimMachine } from "./SimMachine.ts"
+import type { Outcome, SimProcess } from "./SimProcess.ts"
+import * as Turns from "./Turns.ts"
 
 type End<A> = (outcome: Outcome<A>) => void
 

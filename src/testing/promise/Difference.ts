@@ -1,7 +1,7 @@
 /** Describes where two runs of a seed begin to differ, for the option `twice`. */
-import { quote } from "../../kv/CommandText.js"
-import { eventLine } from "../FailureReport.js"
-import type { Line } from "./History.js"
+import { quote } from "../../kv/CommandText.ts"
+import { eventLine } from "../FailureReport.ts"
+import type { Line } from "./History.ts"
 
 /** Number of equal events that are shown before the difference. */
 const CONTEXT_EVENTS = 3

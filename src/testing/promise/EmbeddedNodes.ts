@@ -4,17 +4,17 @@
  * the node stops when all that have opened it have closed it.
  */
 import { Effect, Exit, Layer, Scope } from "effect"
-import { Invalid } from "../../cache/CacheError.js"
-import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.js"
-import type * as NodeOptions from "../../live/NodeOptions.js"
-import { defaults } from "../../live/NodeOptions.js"
-import type { Node, Refused } from "../../node/Node.js"
-import type { Host } from "../../sim/cluster/Host.js"
-import type { Timeouts } from "../../sim/cluster/HostProgram.js"
-import type { ClusterCore } from "../ClusterCore.js"
-import type { History } from "./History.js"
-import type { SimMachine } from "./SimMachine.js"
-import type { SimProcess } from "./SimProcess.js"
+import { Invalid } from "../../cache/CacheError.ts"
+import { DEFAULT_TIME_LIMIT_MILLIS } from "../../kv/scripts/Trial.ts"
+import type * as NodeOptions from "../../live/NodeOptions.ts"
+import { defaults } from "../../live/NodeOptions.ts"
+import type { Node, Refused } from "../../node/Node.ts"
+import type { Host } from "../../sim/cluster/Host.ts"
+import type { Timeouts } from "../../sim/cluster/HostProgram.ts"
+import type { ClusterCore } from "../ClusterCore.ts"
+import type { History } from "./History.ts"
+import type { SimMachine } from "./SimMachine.ts"
+import type { SimProcess } from "./SimProcess.ts"
 
 type Settings = NodeOptions.Behavior & Pick<NodeOptions.Valid, "machine">
 

@@ -2,8 +2,8 @@
  * The faults of a run, each with the requests before and after it. The cause of a failure is mostly
  * there, and long before the last events.
  */
-import { eventLine } from "../FailureReport.js"
-import type { Line } from "./History.js"
+import { eventLine } from "../FailureReport.ts"
+import type { Line } from "./History.ts"
 
 /** Maximum number of faults. Half are the first of the run, and half the last. */
 const FAULTS_LIMIT = 40

@@ -2,13 +2,13 @@
  * What has happened in a run, in words: its faults, and the requests of its processes. It explains
  * a failure without a second run, which the state of a module could make differ.
  */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import type { EventDetails } from "../../sim/engine/Recorder.js"
-import type { World } from "../../sim/engine/World.js"
-import { eventLine, EVENTS_LIMIT } from "../FailureReport.js"
-import * as Difference from "./Difference.js"
-import { FaultStory } from "./FaultStory.js"
-import { TEST } from "./SimProcess.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import type { EventDetails } from "../../sim/engine/Recorder.ts"
+import type { World } from "../../sim/engine/World.ts"
+import { eventLine, EVENTS_LIMIT } from "../FailureReport.ts"
+import * as Difference from "./Difference.ts"
+import { FaultStory } from "./FaultStory.ts"
+import { TEST } from "./SimProcess.ts"
 
 export interface Line {
   readonly number: number

@@ -5,13 +5,13 @@
  *
  * Each fault has a name, and dice of its own. So leaving one out moves the others little.
  */
-import type { Fault } from "../../api/Faults.js"
-import * as Dice from "../../sim/engine/Dice.js"
-import { NO_NODE } from "../../sim/engine/Timeline.js"
-import type { Run } from "./Run.js"
-import type { SimMachine } from "./SimMachine.js"
-import { SHORT_GRACE_MICROS } from "./SimMachine.js"
-import type { SimProcess } from "./SimProcess.js"
+import type { Fault } from "../../api/Faults.ts"
+import * as Dice from "../../sim/engine/Dice.ts"
+import { NO_NODE } from "../../sim/engine/Timeline.ts"
+import type { Run } from "./Run.ts"
+import type { SimMachine } from "./SimMachine.ts"
+import { SHORT_GRACE_MICROS } from "./SimMachine.ts"
+import type { SimProcess } from "./SimProcess.ts"
 
 /** Mean time from the end of one fault by the clock to the beginning of the next. */
 const GAP_MICROS = 700_000

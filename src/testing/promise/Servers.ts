@@ -4,16 +4,16 @@
  * any, as a balancer does.
  */
 import { AsyncResource } from "node:async_hooks"
-import { Pipe, RETRANSMIT_MICROS } from "../../sim/clients/Pipe.js"
-import * as Dice from "../../sim/engine/Dice.js"
-import { NO_NODE } from "../../sim/engine/Timeline.js"
-import { currentLine } from "../RealWaits.js"
-import type { Run } from "./Run.js"
-import type { SimProcess } from "./SimProcess.js"
-import type { Open, Wire, WireHandlers } from "./Wire.js"
-import { NO_WIRE } from "./Wire.js"
-import type { Parts } from "./WireEnd.js"
-import { WireEnd } from "./WireEnd.js"
+import { Pipe, RETRANSMIT_MICROS } from "../../sim/clients/Pipe.ts"
+import * as Dice from "../../sim/engine/Dice.ts"
+import { NO_NODE } from "../../sim/engine/Timeline.ts"
+import { currentLine } from "../RealWaits.ts"
+import type { Run } from "./Run.ts"
+import type { SimProcess } from "./SimProcess.ts"
+import type { Open, Wire, WireHandlers } from "./Wire.ts"
+import { NO_WIRE } from "./Wire.ts"
+import type { Parts } from "./WireEnd.ts"
+import { WireEnd } from "./WireEnd.ts"
 
 /** The ports that a system hands out. */
 const [FIRST_FREE_PORT, FREE_PORTS] = [49_152, 16_384]

@@ -1,12 +1,12 @@
 /** Checks the options of `simulate`. */
-import type { Fault } from "../../api/Faults.js"
-import { ALL_FAULTS, FAULTS } from "../../api/Faults.js"
-import * as Quantities from "../../live/options/Quantities.js"
-import type { Rules } from "../../machine/Definition.js"
-import * as MachineReplicas from "../MachineReplicas.js"
-import * as Replicas from "../Replicas.js"
-import * as TestOptions from "../TestOptions.js"
-import type { Options } from "./Api.js"
+import type { Fault } from "../../api/Faults.ts"
+import { ALL_FAULTS, FAULTS } from "../../api/Faults.ts"
+import * as Quantities from "../../live/options/Quantities.ts"
+import type { Rules } from "../../machine/Definition.ts"
+import * as MachineReplicas from "../MachineReplicas.ts"
+import * as Replicas from "../Replicas.ts"
+import * as TestOptions from "../TestOptions.ts"
+import type { Options } from "./Api.ts"
 
 export type Machine = Rules<unknown, unknown, unknown>
 

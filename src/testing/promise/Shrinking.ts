@@ -1,6 +1,6 @@
 /** Reduces a failed run to the faults that it needs. */
 import { inspect, stripVTControlCharacters } from "node:util"
-import { isOfRaftcache, linesOf } from "../RealWaits.js"
+import { isOfRaftcache, linesOf } from "../RealWaits.ts"
 
 export interface Failed {
   readonly error: unknown

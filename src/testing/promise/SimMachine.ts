@@ -5,14 +5,14 @@
  */
 import { Effect } from "effect"
 import { constants } from "node:os"
-import { ClientHost } from "../../sim/clients/ClientHost.js"
-import type { Ending, Host } from "../../sim/cluster/Host.js"
-import { NO_NODE } from "../../sim/engine/Timeline.js"
-import type { ClockConditions } from "../../sim/faults/Scenario.js"
-import type { ClusterCore } from "../ClusterCore.js"
-import type { Program } from "./Api.js"
-import type { Parts } from "./SimProcess.js"
-import { SimProcess } from "./SimProcess.js"
+import { ClientHost } from "../../sim/clients/ClientHost.ts"
+import type { Ending, Host } from "../../sim/cluster/Host.ts"
+import { NO_NODE } from "../../sim/engine/Timeline.ts"
+import type { ClockConditions } from "../../sim/faults/Scenario.ts"
+import type { ClusterCore } from "../ClusterCore.ts"
+import type { Program } from "./Api.ts"
+import type { Parts } from "./SimProcess.ts"
+import { SimProcess } from "./SimProcess.ts"
 
 /** How long a process that the test stops may take to end, as in Kubernetes. */
 const GRACE_MICROS = 30_000_000

@@ -1,16 +1,16 @@
 /** Runs a test once for each seed, and explains its failure. */
-import * as NodeCode from "../../promise/NodeCode.js"
-import * as FailureReport from "../FailureReport.js"
-import * as TestOptions from "../TestOptions.js"
-import type { Cluster, Options } from "./Api.js"
-import * as Assumptions from "./builtins/Assumptions.js"
-import * as ClusterApi from "./ClusterApi.js"
-import * as Stacks from "./entry/Stacks.js"
-import { Run } from "./Run.js"
-import * as Settings from "./Settings.js"
-import { messageOf, shrink } from "./Shrinking.js"
-import type { Outcome } from "./SimProcess.js"
-import * as Turns from "./Turns.js"
+import * as NodeCode from "../../promise/NodeCode.ts"
+import * as FailureReport from "../FailureReport.ts"
+import * as TestOptions from "../TestOptions.ts"
+import type { Cluster, Options } from "./Api.ts"
+import * as Assumptions from "./builtins/Assumptions.ts"
+import * as ClusterApi from "./ClusterApi.ts"
+import * as Stacks from "./entry/Stacks.ts"
+import { Run } from "./Run.ts"
+import * as Settings from "./Settings.ts"
+import { messageOf, shrink } from "./Shrinking.ts"
+import type { Outcome } from "./SimProcess.ts"
+import * as Turns from "./Turns.ts"
 
 /** After this time, the followers of the first leader serve clients. */
 const SETTLING_MILLIS = 200

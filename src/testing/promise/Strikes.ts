@@ -3,13 +3,13 @@
  * a reply. Their chance falls with each request. So a short test and a handshake get their faults,
  * and a long test still gets on. The test's own requests to the cluster are spared.
  */
-import type * as Dice from "../../sim/engine/Dice.js"
-import { NO_NODE } from "../../sim/engine/Timeline.js"
-import type { RandomFaults } from "./RandomFaults.js"
-import { GREETING } from "./RespText.js"
-import type { Run } from "./Run.js"
-import type { SimProcess } from "./SimProcess.js"
-import type { Open, Wire, WireHandlers } from "./Wire.js"
+import type * as Dice from "../../sim/engine/Dice.ts"
+import { NO_NODE } from "../../sim/engine/Timeline.ts"
+import type { RandomFaults } from "./RandomFaults.ts"
+import { GREETING } from "./RespText.ts"
+import type { Run } from "./Run.ts"
+import type { SimProcess } from "./SimProcess.ts"
+import type { Open, Wire, WireHandlers } from "./Wire.ts"
 
 /**
  * The n-th request of a machine is struck with a probability of 1 / (n + x), where x is one of

@@ -3,13 +3,13 @@
  * Such a service may only be waiting for another one. So it fails the test early only if nothing
  * else can happen. Otherwise it is started less often, because a start can take much real time.
  */
-import { NO_NODE } from "../../sim/engine/Timeline.js"
-import { printable } from "../FailureReport.js"
-import * as Output from "./builtins/Output.js"
-import type { Run } from "./Run.js"
-import type { SimMachine } from "./SimMachine.js"
-import type { SimProcess } from "./SimProcess.js"
-import { TEST } from "./SimProcess.js"
+import { NO_NODE } from "../../sim/engine/Timeline.ts"
+import { printable } from "../FailureReport.ts"
+import * as Output from "./builtins/Output.ts"
+import type { Run } from "./Run.ts"
+import type { SimMachine } from "./SimMachine.ts"
+import type { SimProcess } from "./SimProcess.ts"
+import { TEST } from "./SimProcess.ts"
 
 const RESTART_MICROS = 1_000_000
 

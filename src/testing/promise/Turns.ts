@@ -8,8 +8,8 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks"
 import { runInThisContext } from "node:vm"
-import * as SystemTime from "../../live/SystemTime.js"
-import type { SimProcess } from "./SimProcess.js"
+import * as SystemTime from "../../live/SystemTime.ts"
+import type { SimProcess } from "./SimProcess.ts"
 
 /** Jest gives its tests a copy of `process`, and its fake timers change that. */
 export const realProcess: NodeJS.Process = runInThisContext("process")

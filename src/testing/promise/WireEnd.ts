@@ -1,10 +1,10 @@
 /** One end of a connection between two processes of the application, as its kernel has it. */
-import * as Latin1 from "../../base/bytes/Latin1.js"
-import { Pipe } from "../../sim/clients/Pipe.js"
-import type { ClusterCore } from "../ClusterCore.js"
-import type { History } from "./History.js"
-import type { SimProcess } from "./SimProcess.js"
-import type { Wire, WireHandlers } from "./Wire.js"
+import * as Latin1 from "../../base/bytes/Latin1.ts"
+import { Pipe } from "../../sim/clients/Pipe.ts"
+import type { ClusterCore } from "../ClusterCore.ts"
+import type { History } from "./History.ts"
+import type { SimProcess } from "./SimProcess.ts"
+import type { Wire, WireHandlers } from "./Wire.ts"
 
 /** Number of bytes that the other end has not read, at which a writer waits. */
 const WINDOW_BYTES = 1024 * 1024

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Deferred, Effect, Fiber, Option } from "effect"
 import { TestClock } from "effect/testing"
-import type { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.js"
-import type { Refusal } from "../../../src/access/leases/LeaseRequest.js"
-import type { Work } from "../../../src/access/leases/SharedComputations.js"
-import { SharedComputations } from "../../../src/access/leases/SharedComputations.js"
-import { Refreshes } from "../../../src/access/loading/Refreshes.js"
-import type { Key } from "../../../src/contract/Key.js"
+import type { LeaseKeeper } from "../../../src/access/leases/LeaseKeeper.ts"
+import type { Refusal } from "../../../src/access/leases/LeaseRequest.ts"
+import type { Work } from "../../../src/access/leases/SharedComputations.ts"
+import { SharedComputations } from "../../../src/access/leases/SharedComputations.ts"
+import { Refreshes } from "../../../src/access/loading/Refreshes.ts"
+import type { Key } from "../../../src/contract/Key.ts"
 
 /** 40 callers, in a cluster where each look takes 10 ms and no claim is granted. */
 const callers = (isApplied: boolean, isStoredAt = Infinity) =>

@@ -1,12 +1,12 @@
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, References } from "effect"
-import * as LeaseKeeper from "../../../src/access/leases/LeaseKeeper.js"
-import { makeStore } from "../../../src/access/node/LocalStore.js"
-import * as NodeAccess from "../../../src/access/node/NodeAccess.js"
-import * as RaftCache from "../../../src/cache/RaftCache.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import { Node } from "../../../src/node/Node.js"
+import * as LeaseKeeper from "../../../src/access/leases/LeaseKeeper.ts"
+import { makeStore } from "../../../src/access/node/LocalStore.ts"
+import * as NodeAccess from "../../../src/access/node/NodeAccess.ts"
+import * as RaftCache from "../../../src/cache/RaftCache.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import { Node } from "../../../src/node/Node.ts"
 
 it.live("a node applies a renewal before earlier writes, and a release after them", () =>
   Effect.gen(function*() {

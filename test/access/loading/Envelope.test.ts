@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
-import * as Envelope from "../../../src/access/loading/Envelope.js"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
+import * as Envelope from "../../../src/access/loading/Envelope.ts"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
 
 const headOf = (line: string) => Envelope.headIn(Latin1.encode(line))
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest"
-import type { Action, Event, Purpose } from "../../../src/access/loading/Flight.js"
-import { initial, step, WAITS } from "../../../src/access/loading/Flight.js"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
+import type { Action, Event, Purpose } from "../../../src/access/loading/Flight.ts"
+import { initial, step, WAITS } from "../../../src/access/loading/Flight.ts"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
 
 const trouble = { _tag: "Unavailable" } as const
 

@@ -1,10 +1,10 @@
 /** The work for the callers of one key grows only with their number, also if writes are slow. */
 import { expect, it, vi } from "@effect/vitest"
 import { Clock, Effect, Result } from "effect"
-import { Binding } from "../../../src/cache/cached/Binding.js"
-import * as Settings from "../../../src/cache/cached/Settings.js"
-import * as RaftCache from "../../../src/cache/RaftCache.js"
-import * as Requests from "../../../src/cache/Requests.js"
+import { Binding } from "../../../src/cache/cached/Binding.ts"
+import * as Settings from "../../../src/cache/cached/Settings.ts"
+import * as RaftCache from "../../../src/cache/RaftCache.ts"
+import * as Requests from "../../../src/cache/Requests.ts"
 
 const CALLERS = 1_000
 

@@ -1,12 +1,12 @@
 /** The races between a loader and the invalidations that its process has yet to deliver. */
 import { Clock, Effect, Exit, Latch, Result } from "effect"
 import { expect, it, vi } from "vitest"
-import { Unsent } from "../../../src/access/loading/Unsent.js"
-import { Binding } from "../../../src/cache/cached/Binding.js"
-import * as Settings from "../../../src/cache/cached/Settings.js"
-import * as RaftCache from "../../../src/cache/RaftCache.js"
-import * as Requests from "../../../src/cache/Requests.js"
-import type { Key } from "../../../src/contract/Key.js"
+import { Unsent } from "../../../src/access/loading/Unsent.ts"
+import { Binding } from "../../../src/cache/cached/Binding.ts"
+import * as Settings from "../../../src/cache/cached/Settings.ts"
+import * as RaftCache from "../../../src/cache/RaftCache.ts"
+import * as Requests from "../../../src/cache/Requests.ts"
+import type { Key } from "../../../src/contract/Key.ts"
 
 const soon = <A>(found: () => A) => vi.waitUntil(found, { interval: 1, timeout: 30_000 })
 

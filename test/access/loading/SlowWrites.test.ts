@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { SlowWrites } from "../../../src/access/loading/SlowWrites.js"
+import { SlowWrites } from "../../../src/access/loading/SlowWrites.ts"
 
 it("a long wait is notified once per limit, from a slow write until a fast one", () => {
   const writes = new SlowWrites(2)

@@ -1,8 +1,8 @@
 import { Cause, Effect } from "effect"
 import { expect, it, vi } from "vitest"
-import type { Invalidation } from "../../../src/access/loading/Unsent.js"
-import { Unsent, UNSENT_BYTES } from "../../../src/access/loading/Unsent.js"
-import type { Key } from "../../../src/contract/Key.js"
+import type { Invalidation } from "../../../src/access/loading/Unsent.ts"
+import { Unsent, UNSENT_BYTES } from "../../../src/access/loading/Unsent.ts"
+import type { Key } from "../../../src/contract/Key.ts"
 
 const PREFIX = "p:" as Key
 

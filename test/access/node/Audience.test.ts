@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest"
-import { NodeStore } from "../../../src/access/node/LocalStore.js"
-import { ScriptReplica } from "../../kv/scripts/ScriptReplica.js"
+import { NodeStore } from "../../../src/access/node/LocalStore.ts"
+import { ScriptReplica } from "../../kv/scripts/ScriptReplica.ts"
 
 it("an event visits only the listeners of its channel or process", () => {
   const store = new NodeStore()

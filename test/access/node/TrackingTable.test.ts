@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { KEY_BYTES, READER_BYTES, TrackingTable } from "../../../src/access/node/TrackingTable.js"
-import type { Key } from "../../../src/contract/Key.js"
-import { ClientCaching } from "../../../src/redis/state/ClientCaching.js"
-import { FakeClient } from "../../redis/FakeClient.js"
+import { KEY_BYTES, READER_BYTES, TrackingTable } from "../../../src/access/node/TrackingTable.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import { ClientCaching } from "../../../src/redis/state/ClientCaching.ts"
+import { FakeClient } from "../../redis/FakeClient.ts"
 
 const key = (name: string): Key => name as Key
 

@@ -2,9 +2,9 @@ import { describe, it } from "@effect/vitest"
 import { Effect, Layer, ManagedRuntime, Schema } from "effect"
 import { KeyValueStore, PersistedQueue } from "effect/persistence"
 import { afterAll, beforeAll } from "vitest"
-import { layerKeyValueStore, layerRedis } from "../../../src/index.js"
-import { layerCache } from "../../entrances/Connected.js"
-import { check } from "../../entrances/Contexts.js"
+import { layerKeyValueStore, layerRedis } from "../../../src/index.ts"
+import { layerCache } from "../../entrances/Connected.ts"
+import { check } from "../../entrances/Contexts.ts"
 
 const runtime = ManagedRuntime.make(
   Layer.merge(

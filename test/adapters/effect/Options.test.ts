@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Layer } from "effect"
-import * as Cluster from "../../../src/adapters/effect/Cluster.js"
-import type * as RaftCache from "../../../src/cache/RaftCache.js"
-import { layerCache } from "../../entrances/Connected.js"
+import * as Cluster from "../../../src/adapters/effect/Cluster.ts"
+import type * as RaftCache from "../../../src/cache/RaftCache.ts"
+import { layerCache } from "../../entrances/Connected.ts"
 
 const refusalOf = (layer: Layer.Layer<never, unknown, RaftCache.RaftCache>) =>
   Effect.matchCause(Effect.provide(Effect.scoped(Layer.build(layer)), layerCache), {

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Stream } from "effect"
 import { vi } from "vitest"
-import * as PrefixKeys from "../../../src/access/PrefixKeys.js"
-import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.js"
-import * as Keys from "../../../src/cache/Keys.js"
-import * as RaftCache from "../../../src/cache/RaftCache.js"
-import { layerCache } from "../../entrances/Connected.js"
+import * as PrefixKeys from "../../../src/access/PrefixKeys.ts"
+import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.ts"
+import * as Keys from "../../../src/cache/Keys.ts"
+import * as RaftCache from "../../../src/cache/RaftCache.ts"
+import { layerCache } from "../../entrances/Connected.ts"
 
 const start = Effect.scoped(Layer.build(Layer.fresh(layerMessageStorage({ prefix: "c:" }))))
 

@@ -3,9 +3,9 @@ import * as NodeRedis from "@effect/platform-node/NodeRedis"
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Duration, Effect, Fiber, Layer, Schedule, Schema } from "effect"
 import { PersistedQueue, Persistence, RateLimiter, Redis } from "effect/persistence"
-import { layerRedis } from "../../../src/index.js"
-import { layerCache } from "../../entrances/Connected.js"
-import * as RedisPair from "../../redis/conversations/RedisPair.js"
+import { layerRedis } from "../../../src/index.ts"
+import { layerCache } from "../../entrances/Connected.ts"
+import * as RedisPair from "../../redis/conversations/RedisPair.ts"
 
 const ours = Layer.provide(layerRedis, layerCache)
 

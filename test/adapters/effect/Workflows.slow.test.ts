@@ -14,12 +14,12 @@ import {
 } from "effect/cluster"
 import type { WorkflowEngine } from "effect/workflow"
 import { Activity, DurableClock, DurableDeferred, Workflow } from "effect/workflow"
-import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.js"
-import { isFinished, tableOf } from "../../../src/adapters/effect/StoredRequest.js"
-import * as Keys from "../../../src/cache/Keys.js"
-import * as MemoryNode from "../../../src/cache/node/MemoryNode.js"
-import * as RaftCache from "../../../src/cache/RaftCache.js"
-import { layerCache } from "../../entrances/Connected.js"
+import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.ts"
+import { isFinished, tableOf } from "../../../src/adapters/effect/StoredRequest.ts"
+import * as Keys from "../../../src/cache/Keys.ts"
+import * as MemoryNode from "../../../src/cache/node/MemoryNode.ts"
+import * as RaftCache from "../../../src/cache/RaftCache.ts"
+import { layerCache } from "../../entrances/Connected.ts"
 
 const workflowOf = (name: string) =>
   Workflow.make(name, { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })

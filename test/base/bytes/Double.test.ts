@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Double from "../../../src/base/bytes/Double.js"
+import * as Double from "../../../src/base/bytes/Double.ts"
 
 describe("a double", () => {
   it.each([

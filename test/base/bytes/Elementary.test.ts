@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Elementary from "../../../src/base/bytes/Elementary.js"
+import * as Elementary from "../../../src/base/bytes/Elementary.ts"
 
 const functions = { ...Elementary }
 

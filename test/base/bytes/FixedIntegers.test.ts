@@ -1,7 +1,7 @@
 import { assert, describe } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as FixedIntegers from "../../../src/base/bytes/FixedIntegers.js"
-import { itHolds } from "../../Properties.js"
+import * as FixedIntegers from "../../../src/base/bytes/FixedIntegers.ts"
+import { itHolds } from "../../Properties.ts"
 
 const place = fc.nat(3)
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import { append } from "../../../src/base/bytes/GrowingString.js"
-import { itHolds } from "../../Properties.js"
+import { append } from "../../../src/base/bytes/GrowingString.ts"
+import { itHolds } from "../../Properties.ts"
 
 describe("a string that is appended to", () => {
   itHolds("never changes an earlier string, even if others append to that as well", [

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Integer from "../../../src/base/bytes/Integer.js"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import { int64 } from "../../kv/arbitraries.js"
-import { itHolds } from "../../Properties.js"
+import * as Integer from "../../../src/base/bytes/Integer.ts"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import { int64 } from "../../kv/arbitraries.ts"
+import { itHolds } from "../../Properties.ts"
 
 const MIN = -(2n ** 63n)
 const MAX = 2n ** 63n - 1n

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as LongDouble from "../../../src/base/bytes/LongDouble.js"
+import * as LongDouble from "../../../src/base/bytes/LongDouble.ts"
 
 const parse = (text: string) => LongDouble.parse(Buffer.from(text))
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Pattern from "../../../src/base/bytes/Pattern.js"
+import * as Pattern from "../../../src/base/bytes/Pattern.ts"
 
 describe("a pattern", () => {
   it.each([
@@ -37,7 +37,7 @@ describe("a pattern", () => {
 
   it("mostly stays parsed if a few more are in use than the cache holds", async () => {
     // A copy of the module, because other tests fill the cache.
-    const fresh: typeof Pattern = await import("../../../src/base/bytes/Pattern.js?fresh" as string)
+    const fresh: typeof Pattern = await import("../../../src/base/bytes/Pattern.ts?fresh" as string)
     const parseAll = () => Array.from({ length: 5_500 }, (_, id) => fresh.parsed(`[ab]:${id}`))
     const [first, second] = [parseAll(), parseAll()]
     assert.isAbove(second.filter((pattern, at) => pattern === first[at]).length, 4_000)

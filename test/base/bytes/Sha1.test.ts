@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { createHash } from "node:crypto"
-import { Sha1, sha1 } from "../../../src/base/bytes/Sha1.js"
+import { Sha1, sha1 } from "../../../src/base/bytes/Sha1.ts"
 
 const bytes = String.fromCharCode(...Array.from({ length: 300 }, (_, at) => (at * 167) % 256))
 

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import { Slab } from "../../../src/base/bytes/Slab.js"
-import { itHolds } from "../../Properties.js"
+import { Slab } from "../../../src/base/bytes/Slab.ts"
+import { itHolds } from "../../Properties.ts"
 
 const PIECE_BYTES = 64
 

@@ -1,9 +1,9 @@
 /** The fast functions of geo commands, compared with the exact ones of scripts. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Elementary from "../../../src/base/bytes/Elementary.js"
-import * as Trigonometry from "../../../src/base/bytes/Trigonometry.js"
-import { runs } from "../../Long.js"
-import { Dice } from "../../raft/Dice.js"
+import * as Elementary from "../../../src/base/bytes/Elementary.ts"
+import * as Trigonometry from "../../../src/base/bytes/Trigonometry.ts"
+import { runs } from "../../Long.ts"
+import { Dice } from "../../raft/Dice.ts"
 
 const dice = new Dice(1)
 

@@ -5,8 +5,8 @@
  */
 import { setTimeout } from "node:timers/promises"
 import type { RaftCache, Transaction, Value } from "raftcache/promise"
-import { oneOf } from "../Draw.js"
-import type { Judge, Member } from "./Judge.js"
+import { oneOf } from "../Draw.ts"
+import type { Judge, Member } from "./Judge.ts"
 
 type Event =
   /** `writer` is the key in which a loop counts its transfers. */

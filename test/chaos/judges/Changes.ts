@@ -8,8 +8,8 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
 import type { RaftCache } from "raftcache/promise"
-import { oneOf } from "../Draw.js"
-import type { Judge, Member } from "./Judge.js"
+import { oneOf } from "../Draw.ts"
+import type { Judge, Member } from "./Judge.ts"
 
 type Event = { readonly _tag: "Synced"; readonly revision: number; readonly digest: string }
 type Copy = Map<string, string>

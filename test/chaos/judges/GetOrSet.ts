@@ -5,10 +5,10 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
-import { Refusal } from "../../process/RespClient.js"
-import { oneOf } from "../Draw.js"
-import type { Judge } from "./Judge.js"
-import { now } from "./Judge.js"
+import { Refusal } from "../../process/RespClient.ts"
+import { oneOf } from "../Draw.ts"
+import type { Judge } from "./Judge.ts"
+import { now } from "./Judge.ts"
 
 type Event =
   | { readonly _tag: "Got"; readonly key: string; readonly version: number; readonly since: number }

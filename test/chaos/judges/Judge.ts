@@ -3,8 +3,8 @@
  * three processes and records events. At the end, the judge reads the events of all of them.
  */
 import type { Options, RaftCache } from "raftcache/promise"
-import type { Reply } from "../../process/RespClient.js"
-import type { Draw } from "../Draw.js"
+import type { Reply } from "../../process/RespClient.ts"
+import type { Draw } from "../Draw.ts"
 
 /** The machine's monotonic clock in milliseconds: the same in all processes. */
 export const now = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000

@@ -1,9 +1,9 @@
 /** All judges, by the names that `--judge` takes. */
-import { bank } from "./Bank.js"
-import { changes } from "./Changes.js"
-import { getOrSet } from "./GetOrSet.js"
-import type { Judge } from "./Judge.js"
-import { leases } from "./Leases.js"
+import { bank } from "./Bank.ts"
+import { changes } from "./Changes.ts"
+import { getOrSet } from "./GetOrSet.ts"
+import type { Judge } from "./Judge.ts"
+import { leases } from "./Leases.ts"
 
 export const judges = { leases, bank, changes, getOrSet } as unknown as Readonly<
   Record<string, Judge<{ readonly _tag: string }>>

@@ -5,8 +5,8 @@
  */
 import { setTimeout } from "node:timers/promises"
 import type { Grant, RaftCache, Work } from "raftcache/promise"
-import type { Judge, Member, Recorded } from "./Judge.js"
-import { now } from "./Judge.js"
+import type { Judge, Member, Recorded } from "./Judge.ts"
+import { now } from "./Judge.ts"
 
 type Event =
   /** `since` is when the holder asked for the lease. */

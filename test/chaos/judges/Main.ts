@@ -1,9 +1,9 @@
 /** Runs the trials of the judges, one after the other. */
 import { join } from "node:path"
 import { parseArgs } from "node:util"
-import { Namespaces } from "../Namespaces.js"
-import { judges } from "./Judges.js"
-import * as Trial from "./Trial.js"
+import { Namespaces } from "../Namespaces.ts"
+import { judges } from "./Judges.ts"
+import * as Trial from "./Trial.ts"
 
 /** The number of faults in a trial. */
 const FAULTS = { full: 27, short: 3, control: 1 }

@@ -1,16 +1,16 @@
 /** Where the application of a judge runs, and what can go wrong there. */
 import { setTimeout } from "node:timers/promises"
-import type { Cluster, Node } from "../../process/Cluster.js"
-import type { Program } from "../../process/Program.js"
-import type { Draw } from "../Draw.js"
-import { oneOf, shuffled } from "../Draw.js"
-import type { Fault } from "../Faults.js"
-import { faults, isolated, paused } from "../Faults.js"
-import { FaultyCluster } from "../FaultyCluster.js"
-import { Fleet } from "../Fleet.js"
-import { Proxies } from "../Proxies.js"
-import type { Trial } from "./Judges.js"
-import { CONNECTED, judges, OUTAGE_MILLIS, SIGNALS } from "./Judges.js"
+import type { Cluster, Node } from "../../process/Cluster.ts"
+import type { Program } from "../../process/Program.ts"
+import type { Draw } from "../Draw.ts"
+import { oneOf, shuffled } from "../Draw.ts"
+import type { Fault } from "../Faults.ts"
+import { faults, isolated, paused } from "../Faults.ts"
+import { FaultyCluster } from "../FaultyCluster.ts"
+import { Fleet } from "../Fleet.ts"
+import { Proxies } from "../Proxies.ts"
+import type { Trial } from "./Judges.ts"
+import { CONNECTED, judges, OUTAGE_MILLIS, SIGNALS } from "./Judges.ts"
 
 export interface Stage {
   readonly cluster: FaultyCluster

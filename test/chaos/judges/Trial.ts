@@ -5,13 +5,13 @@
 import { mkdirSync, readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
-import { drawFrom, shuffled } from "../Draw.js"
-import type { Common, Recorded } from "./Judge.js"
-import { now } from "./Judge.js"
-import type { Trial } from "./Judges.js"
-import { EVENTS_FILE, judges, SIGNALS } from "./Judges.js"
-import type { Files, Stage } from "./Stage.js"
-import { connected, embedded, FLUSH, PEACE_MILLIS, PROCESSES } from "./Stage.js"
+import { drawFrom, shuffled } from "../Draw.ts"
+import type { Common, Recorded } from "./Judge.ts"
+import { now } from "./Judge.ts"
+import type { Trial } from "./Judges.ts"
+import { EVENTS_FILE, judges, SIGNALS } from "./Judges.ts"
+import type { Files, Stage } from "./Stage.ts"
+import { connected, embedded, FLUSH, PEACE_MILLIS, PROCESSES } from "./Stage.ts"
 
 export interface Outcome {
   readonly judge: string

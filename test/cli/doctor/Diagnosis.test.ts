@@ -1,9 +1,9 @@
 /** What `raftcache doctor` makes of the reports of the members. */
 import { assert, describe, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
-import * as Diagnosis from "../../../src/cli/doctor/Diagnosis.js"
-import type { Member, Report } from "../../../src/cli/doctor/Examination.js"
-import * as MetricChecks from "../../../src/cli/doctor/MetricChecks.js"
+import * as Diagnosis from "../../../src/cli/doctor/Diagnosis.ts"
+import type { Member, Report } from "../../../src/cli/doctor/Examination.ts"
+import * as MetricChecks from "../../../src/cli/doctor/MetricChecks.ts"
 
 const silent = (id: string, failure?: string): Member => ({
   id,

@@ -1,8 +1,8 @@
 /** The samples behind the plots of the status page. */
 import { assert, describe, it } from "@effect/vitest"
-import { Histogram } from "../../../src/base/Histogram.js"
-import type { Read } from "../../../src/cli/http/History.js"
-import { History, SAMPLES_LIMIT } from "../../../src/cli/http/History.js"
+import { Histogram } from "../../../src/base/Histogram.ts"
+import type { Read } from "../../../src/cli/http/History.ts"
+import { History, SAMPLES_LIMIT } from "../../../src/cli/http/History.ts"
 
 const reading = (commands: number, ...durations: ReadonlyArray<Histogram>): Read => (metric) =>
   metric === "command_duration_seconds"

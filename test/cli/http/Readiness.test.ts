@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Fiber, Option } from "effect"
 import { TestClock } from "effect/testing"
-import * as Readiness from "../../../src/cli/http/Readiness.js"
-import { QUIET } from "../../node/Fakes.js"
+import * as Readiness from "../../../src/cli/http/Readiness.ts"
+import { QUIET } from "../../node/Fakes.ts"
 
 const STATUS = { ...QUIET, id: "n1", membership: { members: [{ id: "n1", role: "Voter" }] } }
 

@@ -1,9 +1,9 @@
 /** The HTML of the status page. test/process/Monitoring.slow.test.ts opens it in a browser. */
 import { assert, describe, it } from "@effect/vitest"
-import type { Sample } from "../../../src/cli/http/History.js"
-import * as StatusPage from "../../../src/cli/http/StatusPage.js"
-import type { Status } from "../../../src/node/Node.js"
-import { QUIET } from "../../node/Fakes.js"
+import type { Sample } from "../../../src/cli/http/History.ts"
+import * as StatusPage from "../../../src/cli/http/StatusPage.ts"
+import type { Status } from "../../../src/node/Node.ts"
+import { QUIET } from "../../node/Fakes.ts"
 
 const statusOf = (id: string, other: string, leader: string | undefined): Status => ({
   ...QUIET,

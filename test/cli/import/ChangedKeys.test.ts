@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { ChangedKeys } from "../../../src/cli/import/ChangedKeys.js"
+import { ChangedKeys } from "../../../src/cli/import/ChangedKeys.ts"
 
 describe("the changed keys of an import", () => {
   it("are taken once each, the oldest first, and free their room", () => {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import { FileBatches } from "../../../src/cli/import/FileBatches.js"
-import type { Event } from "../../../src/kv/rdb/FileReader.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import { FileBatches } from "../../../src/cli/import/FileBatches.ts"
+import type { Event } from "../../../src/kv/rdb/FileReader.ts"
 
 const eventsOf = (value: Uint8Array): ReadonlyArray<Event> => [
   { _tag: "Key", key: Latin1.encode("k"), type: "string", expiresAtMillis: undefined },

@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto"
 import { Readable } from "node:stream"
 import { text } from "node:stream/consumers"
 import { gzipSync } from "node:zlib"
-import * as Gzip from "../../../src/cli/import/Gzip.js"
-import { turn } from "../../Turn.js"
+import * as Gzip from "../../../src/cli/import/Gzip.ts"
+import { turn } from "../../Turn.ts"
 
 const read = (bytes: Uint8Array): Promise<string> =>
   text(Gzip.unpacked(Readable.from(Array.from(bytes, (byte) => Uint8Array.of(byte)))))

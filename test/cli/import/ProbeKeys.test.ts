@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as ProbeKeys from "../../../src/cli/import/ProbeKeys.js"
-import type { Server } from "../../../src/cli/import/Server.js"
+import * as ProbeKeys from "../../../src/cli/import/ProbeKeys.ts"
+import type { Server } from "../../../src/cli/import/Server.ts"
 
 const serverOf = (replies: Record<string, number>) =>
   ({ ask: (name: string) => Effect.succeed(replies[name]) }) as unknown as Server

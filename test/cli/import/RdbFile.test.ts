@@ -1,7 +1,7 @@
 /** How `--from` tells a file from an address. */
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import { parseSource } from "../../../src/cli/import/RdbFile.js"
+import { parseSource } from "../../../src/cli/import/RdbFile.ts"
 
 describe("the source of an import", () => {
   it.each(["a:1", "dump.rdb:6379", "redis://dump.rdb", "[::1]:1"])("is the address %s", (text) => {

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { WrittenKeys } from "../../../src/cli/import/WrittenKeys.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { WrittenKeys } from "../../../src/cli/import/WrittenKeys.ts"
 
 it("the keys that an import has written behave like a set", () => {
   const [keys, model, draw] = [new WrittenKeys(), new Set<string>(), PseudoRandom.from(1)]

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
-import * as Demo from "../../../src/cli/sim/Demo.js"
-import * as DemoStory from "../../../src/cli/sim/DemoStory.js"
+import * as Demo from "../../../src/cli/sim/Demo.ts"
+import * as DemoStory from "../../../src/cli/sim/DemoStory.ts"
 
 const simulator = fileURLToPath(new URL("../../../src/sim/", import.meta.url))
 

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Fiber, Option } from "effect"
 import { TestClock } from "effect/testing"
-import * as Sim from "../../../src/cli/sim/Sim.js"
-import type { Runner } from "../../../src/cli/sim/SimPool.js"
-import * as SimSeed from "../../../src/cli/sim/SimSeed.js"
-import type { Plan } from "./SimFake.js"
-import { engineOf, environmentOf, run } from "./SimFake.js"
+import * as Sim from "../../../src/cli/sim/Sim.ts"
+import type { Runner } from "../../../src/cli/sim/SimPool.ts"
+import * as SimSeed from "../../../src/cli/sim/SimSeed.ts"
+import type { Plan } from "./SimFake.ts"
+import { engineOf, environmentOf, run } from "./SimFake.ts"
 
 /** Parses every line of the output. */
 const json = (output: string) =>

@@ -2,13 +2,13 @@
  * A fake simulator. The test determines which seeds fail, and how.
  */
 import { Effect, Result } from "effect"
-import * as Sim from "../../../src/cli/sim/Sim.js"
-import type { Engine } from "../../../src/cli/sim/SimEngine.js"
-import * as SimPool from "../../../src/cli/sim/SimPool.js"
-import type { Environment } from "../../../src/cli/sim/SimSession.js"
-import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
-import type { Scenario } from "../../../src/sim/faults/Scenario.js"
-import type { Report } from "../../../src/sim/report/Report.js"
+import * as Sim from "../../../src/cli/sim/Sim.ts"
+import type { Engine } from "../../../src/cli/sim/SimEngine.ts"
+import * as SimPool from "../../../src/cli/sim/SimPool.ts"
+import type { Environment } from "../../../src/cli/sim/SimSession.ts"
+import * as DecisionLog from "../../../src/sim/engine/DecisionLog.ts"
+import type { Scenario } from "../../../src/sim/faults/Scenario.ts"
+import type { Report } from "../../../src/sim/report/Report.ts"
 
 const delay = { leastMicros: 1_000, meanMicros: 500 }
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as SimOptions from "../../../src/cli/sim/SimOptions.js"
+import * as SimOptions from "../../../src/cli/sim/SimOptions.ts"
 
 const jobOf = (argv: string) =>
   Effect.map(SimOptions.read(argv.split(" ").filter((word) => word !== "")), ({ job }) => job)

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import * as SimPool from "../../../src/cli/sim/SimPool.js"
-import * as SimSeed from "../../../src/cli/sim/SimSeed.js"
-import { engineOf, scenarioOf } from "./SimFake.js"
+import * as SimPool from "../../../src/cli/sim/SimPool.ts"
+import * as SimSeed from "../../../src/cli/sim/SimSeed.ts"
+import { engineOf, scenarioOf } from "./SimFake.ts"
 
 const settings: SimSeed.Settings = { nodes: 4, twice: false }
 

@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 import * as fc from "fast-check"
-import * as ProgressBar from "../../../src/cli/ProgressBar.js"
-import * as SimProgress from "../../../src/cli/sim/SimProgress.js"
+import * as ProgressBar from "../../../src/cli/ProgressBar.ts"
+import * as SimProgress from "../../../src/cli/sim/SimProgress.ts"
 
 const position: SimProgress.Position = {
   seeds: 50,

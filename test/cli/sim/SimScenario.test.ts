@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as SimScenario from "../../../src/cli/sim/SimScenario.js"
-import { scenarioOf } from "./SimFake.js"
+import * as SimScenario from "../../../src/cli/sim/SimScenario.ts"
+import { scenarioOf } from "./SimFake.ts"
 
 describe("the description of a scenario", () => {
   it("contains all options, and each fault with its time", () => {

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as SimSeed from "../../../src/cli/sim/SimSeed.js"
-import * as SimTally from "../../../src/cli/sim/SimTally.js"
-import { engineOf } from "./SimFake.js"
+import * as SimSeed from "../../../src/cli/sim/SimSeed.ts"
+import * as SimTally from "../../../src/cli/sim/SimTally.ts"
+import { engineOf } from "./SimFake.ts"
 
 const settings: SimSeed.Settings = { nodes: undefined, twice: false }
 

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
-import { ENTRY_BYTES, NearEntries } from "../../../src/connect/client/NearEntries.js"
-import type { Key } from "../../../src/contract/Key.js"
+import { ENTRY_BYTES, NearEntries } from "../../../src/connect/client/NearEntries.ts"
+import type { Key } from "../../../src/contract/Key.ts"
 
 const [A, B, C] = ["a", "b", "c"] as [Key, Key, Key]
 

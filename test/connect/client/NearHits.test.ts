@@ -1,7 +1,7 @@
 import { assert, it } from "@effect/vitest"
-import { NearHits } from "../../../src/connect/client/NearHits.js"
-import { USED_KEYS } from "../../../src/connect/Protocol.js"
-import type { Key } from "../../../src/contract/Key.js"
+import { NearHits } from "../../../src/connect/client/NearHits.ts"
+import { USED_KEYS } from "../../../src/connect/Protocol.ts"
+import type { Key } from "../../../src/contract/Key.ts"
 
 it.each([[1, USED_KEYS], [1_024, 64]])(
   "hits of keys of %i bytes are sent %i at a time, and pause if the node has no use for them",

@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest"
-import type { Fetch, Freshness } from "../../../src/access/Access.js"
-import * as Protocol from "../../../src/connect/Protocol.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as Key from "../../../src/contract/Key.js"
-import { keyOf } from "../../live/RawLink.js"
-import type { Script } from "./Stage.js"
-import { Stage, TIMEOUT_MILLIS } from "./Stage.js"
+import type { Fetch, Freshness } from "../../../src/access/Access.ts"
+import * as Protocol from "../../../src/connect/Protocol.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Key from "../../../src/contract/Key.ts"
+import { keyOf } from "../../live/RawLink.ts"
+import type { Script } from "./Stage.ts"
+import { Stage, TIMEOUT_MILLIS } from "./Stage.ts"
 
 const connected = (script?: Script) => {
   const stage = new Stage()

@@ -1,10 +1,10 @@
 import { expect, it } from "vitest"
-import { ClientWrites } from "../../../src/connect/server/ClientWrites.js"
-import * as ClientCommand from "../../../src/contract/ClientCommand.js"
-import * as Command from "../../../src/contract/Command.js"
-import { Meters } from "../../../src/node/Meters.js"
-import type { Status } from "../../../src/node/Node.js"
-import type { Sender } from "../../../src/node/requests/Sender.js"
+import { ClientWrites } from "../../../src/connect/server/ClientWrites.ts"
+import * as ClientCommand from "../../../src/contract/ClientCommand.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import { Meters } from "../../../src/node/Meters.ts"
+import type { Status } from "../../../src/node/Node.ts"
+import type { Sender } from "../../../src/node/requests/Sender.ts"
 
 const once = (command: Uint8Array) =>
   ClientCommand.encode({ _tag: "Once", client: 1, secret: "", sequence: 7, answered: 0, command })

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import * as ErrorTexts from "../../../src/contract/replies/ErrorTexts.js"
+import * as ErrorTexts from "../../../src/contract/replies/ErrorTexts.ts"
 
 it("has the very texts that released clients compare", () => {
   const { DROPPED, LEASE_LOST, MALFORMED, NOT_UNDERSTOOD, OUT_OF_MEMORY, tooLarge } = ErrorTexts

@@ -1,12 +1,12 @@
 import { assert, describe } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Steps from "../../../src/base/Steps.js"
-import type { DeferredReply } from "../../../src/contract/replies/DeferredReply.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import type { Reply } from "../../../src/contract/replies/Reply.js"
-import { ReplyDecoder } from "../../../src/contract/replies/ReplyDecoder.js"
-import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.js"
-import { itHolds } from "../../Properties.js"
+import * as Steps from "../../../src/base/Steps.ts"
+import type { DeferredReply } from "../../../src/contract/replies/DeferredReply.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import type { Reply } from "../../../src/contract/replies/Reply.ts"
+import { ReplyDecoder } from "../../../src/contract/replies/ReplyDecoder.ts"
+import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.ts"
+import { itHolds } from "../../Properties.ts"
 
 /** Writes one reply. */
 type Tell = (reply: Reply) => void

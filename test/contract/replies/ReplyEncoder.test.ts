@@ -1,10 +1,10 @@
 import { assert, describe } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import type { Reply } from "../../../src/contract/replies/Reply.js"
-import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.js"
-import { itHolds } from "../../Properties.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import type { Reply } from "../../../src/contract/replies/Reply.ts"
+import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.ts"
+import { itHolds } from "../../Properties.ts"
 
 const bulk = (value: string | Uint8Array): EncodedReply.Decoded => ({
   _tag: "Bulk",

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Command from "../../../src/contract/Command.js"
-import { ClientTimeouts, INTERVAL_MILLIS } from "../../../src/kv/clients/ClientTimeouts.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import { call, Replica, take } from "./Clients.js"
+import * as Command from "../../../src/contract/Command.ts"
+import { ClientTimeouts, INTERVAL_MILLIS } from "../../../src/kv/clients/ClientTimeouts.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import { call, Replica, take } from "./Clients.ts"
 
 const IDLE_MILLIS = 5_000
 

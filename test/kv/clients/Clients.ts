@@ -1,13 +1,13 @@
 /** A replica, and the commands that clients send to it. */
-import type { Credentials } from "../../../src/contract/ClientCommand.js"
-import * as Command from "../../../src/contract/Command.js"
-import type { TakeLease } from "../../../src/contract/LeaseCommand.js"
-import * as Levels from "../../../src/contract/Levels.js"
-import * as Outcome from "../../../src/contract/Outcome.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import { Store } from "../../../src/kv/store/Store.js"
-import { shown } from "../types/Replica.js"
+import type { Credentials } from "../../../src/contract/ClientCommand.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import type { TakeLease } from "../../../src/contract/LeaseCommand.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
+import * as Outcome from "../../../src/contract/Outcome.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
+import { shown } from "../types/Replica.ts"
 
 export const SECRET = "0123456789abcdef"
 

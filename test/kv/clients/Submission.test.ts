@@ -1,13 +1,13 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as ClientCommand from "../../../src/contract/ClientCommand.js"
-import * as Command from "../../../src/contract/Command.js"
-import { ARGUMENTS_LIMIT } from "../../../src/contract/Command.js"
-import * as Key from "../../../src/contract/Key.js"
-import { MALFORMED } from "../../../src/contract/replies/ErrorTexts.js"
-import * as Submission from "../../../src/kv/clients/Submission.js"
-import * as arbitraries from "../arbitraries.js"
-import { call, once, Replica, SECRET, take, words } from "./Clients.js"
+import * as ClientCommand from "../../../src/contract/ClientCommand.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import { ARGUMENTS_LIMIT } from "../../../src/contract/Command.ts"
+import * as Key from "../../../src/contract/Key.ts"
+import { MALFORMED } from "../../../src/contract/replies/ErrorTexts.ts"
+import * as Submission from "../../../src/kv/clients/Submission.ts"
+import * as arbitraries from "../arbitraries.ts"
+import { call, once, Replica, SECRET, take, words } from "./Clients.ts"
 
 const CLIENT = { client: 1, secret: SECRET }
 const SETTINGS = { workBytes: 2 ** 30, rights: new Uint8Array() }

@@ -3,12 +3,12 @@
  * and must do so in every replay, but a new request is rejected.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/contract/Command.js"
-import { reword } from "../../../src/contract/LoggedRequest.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import { Store } from "../../../src/kv/store/Store.js"
+import * as Command from "../../../src/contract/Command.ts"
+import { reword } from "../../../src/contract/LoggedRequest.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
 
 const BELOW_LEAST = "-9223372036854776"
 const asked = Command.words("EXPIRE", "a", BELOW_LEAST)

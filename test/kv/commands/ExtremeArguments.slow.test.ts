@@ -3,13 +3,13 @@
  * draws arguments that both answer alike. These are the others: the edges of every kind of number.
  */
 import { assert, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
-import type { Argument } from "../../../src/kv/commands/Syntax.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import { runs } from "../../Long.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import type { DataCommand } from "../../../src/kv/commands/DataCommand.ts"
+import type { Argument } from "../../../src/kv/commands/Syntax.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import { runs } from "../../Long.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const NOW_MILLIS = 1_800_000_000_000
 const ROUNDS = runs(40)

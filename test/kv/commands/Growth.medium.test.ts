@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Levels from "../../../src/contract/Levels.js"
-import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
-import * as Limits from "../../../src/kv/Limits.js"
-import { Store } from "../../../src/kv/store/Store.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import * as Levels from "../../../src/contract/Levels.ts"
+import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.ts"
+import * as Limits from "../../../src/kv/Limits.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const items = Array.from({ length: 1_000 }, (_, at) => `member:${at}`)
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@effect/vitest"
-import type * as Command from "../../../src/contract/Command.js"
-import * as Levels from "../../../src/contract/Levels.js"
-import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
-import { WRITES_TOO_MUCH } from "../../../src/kv/commands/EntryBudget.js"
-import * as Limits from "../../../src/kv/Limits.js"
-import { Store } from "../../../src/kv/store/Store.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import type * as Command from "../../../src/contract/Command.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
+import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.ts"
+import { WRITES_TOO_MUCH } from "../../../src/kv/commands/EntryBudget.ts"
+import * as Limits from "../../../src/kv/Limits.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const SIZE = 1_000
 const items = Array.from({ length: SIZE }, (_, at) => `m${at}`)

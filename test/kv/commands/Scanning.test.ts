@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
-import { Pattern } from "../../../src/base/bytes/Pattern.js"
-import * as Scanning from "../../../src/kv/commands/Scanning.js"
+import { Pattern } from "../../../src/base/bytes/Pattern.ts"
+import * as Scanning from "../../../src/kv/commands/Scanning.ts"
 
 it("the cost of a page does not depend on what its pattern was compared with before", () => {
   const page = { found: [{ place: 1, name: "skipped", held: 0 }], next: 0 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
-import { shaped } from "../../../src/kv/commands/Shape.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as Commands from "../../../src/redis/commands/Commands.js"
+import { shaped } from "../../../src/kv/commands/Shape.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import * as Commands from "../../../src/redis/commands/Commands.ts"
 
 describe("the common shape", () => {
   it("has every field of every command, in the same order", () => {

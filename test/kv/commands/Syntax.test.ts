@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
-import type { Argument } from "../../../src/kv/commands/Syntax.js"
-import * as Syntax from "../../../src/kv/commands/Syntax.js"
-import * as Commands from "../../../src/redis/commands/Commands.js"
+import type { Argument } from "../../../src/kv/commands/Syntax.ts"
+import * as Syntax from "../../../src/kv/commands/Syntax.ts"
+import * as Commands from "../../../src/redis/commands/Commands.ts"
 
 /** One word for each argument: optional ones in brackets, repeatable ones with a star. */
 const shown = (argument: Argument): string => {

@@ -3,9 +3,9 @@
  * `k1`, the items `m0` and up, and the group `g`. No key or item is called `none`. Each write has a
  * form that changes a value of its type, and one that does not.
  */
-import { sha1 } from "../../../src/base/bytes/Sha1.js"
-import type { Draw } from "../../../src/base/PseudoRandom.js"
-import type { Request } from "../twins/Requests.js"
+import { sha1 } from "../../../src/base/bytes/Sha1.ts"
+import type { Draw } from "../../../src/base/PseudoRandom.ts"
+import type { Request } from "../twins/Requests.ts"
 
 export const requestsIn = (lines: string): ReadonlyArray<Request> =>
   lines.split(/,\s+/).map((line) => line.split(/\s+/))

@@ -4,15 +4,15 @@
  */
 import { assert, it } from "@effect/vitest"
 import { randomInt } from "node:crypto"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { IS_LONG, runs } from "../../Long.js"
-import { turn } from "../../Turn.js"
-import type { Event } from "../twins/RandomLog.js"
-import { randomLog } from "../twins/RandomLog.js"
-import type { Request } from "../twins/Requests.js"
-import { Twins } from "../twins/Twins.js"
-import { ANY_TYPE, BY_TYPE, inScript, LOADING, randomScript } from "./DryRequests.js"
-import { HOUR_MILLIS, Probe } from "./Probe.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { IS_LONG, runs } from "../../Long.ts"
+import { turn } from "../../Turn.ts"
+import type { Event } from "../twins/RandomLog.ts"
+import { randomLog } from "../twins/RandomLog.ts"
+import type { Request } from "../twins/Requests.ts"
+import { Twins } from "../twins/Twins.ts"
+import { ANY_TYPE, BY_TYPE, inScript, LOADING, randomScript } from "./DryRequests.ts"
+import { HOUR_MILLIS, Probe } from "./Probe.ts"
 
 const SEEDS = runs(88)
 

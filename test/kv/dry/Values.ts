@@ -1,9 +1,9 @@
 /** Values of each type, on both sides of the thresholds that twins/Requests.ts lists. */
-import * as Layout from "../../../src/kv/memory/Layout.js"
-import type { Request } from "../twins/Requests.js"
-import { many } from "../types/Reading.js"
-import type { BY_TYPE } from "./DryRequests.js"
-import { requestsIn } from "./DryRequests.js"
+import * as Layout from "../../../src/kv/memory/Layout.ts"
+import type { Request } from "../twins/Requests.ts"
+import { many } from "../types/Reading.ts"
+import type { BY_TYPE } from "./DryRequests.ts"
+import { requestsIn } from "./DryRequests.ts"
 
 export interface Value {
   readonly type: keyof typeof BY_TYPE

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/contract/Command.js"
-import { LeaseTimeouts } from "../../../src/kv/leases/LeaseTimeouts.js"
-import { Store } from "../../../src/kv/store/Store.js"
+import * as Command from "../../../src/contract/Command.ts"
+import { LeaseTimeouts } from "../../../src/kv/leases/LeaseTimeouts.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
 
 const make = () => {
   const store = new Store()

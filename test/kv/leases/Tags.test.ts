@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest"
-import type { Key } from "../../../src/contract/Key.js"
-import * as Levels from "../../../src/contract/Levels.js"
+import type { Key } from "../../../src/contract/Key.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
 import {
   LEASE_LOST,
   NOT_UNDERSTOOD,
   OUT_OF_MEMORY
-} from "../../../src/contract/replies/ErrorTexts.js"
-import { PREFIX } from "../../../src/contract/TagKeys.js"
-import { DeletedTags } from "../../../src/kv/leases/Tags.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+} from "../../../src/contract/replies/ErrorTexts.ts"
+import { PREFIX } from "../../../src/contract/TagKeys.ts"
+import { DeletedTags } from "../../../src/kv/leases/Tags.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const TAG = `${PREFIX}a` as Key
 

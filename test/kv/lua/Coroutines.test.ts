@@ -1,10 +1,10 @@
 /** Coroutines. redis/conversations/ScriptWords.ts also sends the examples to Redis. */
 import { describe, expect, it } from "@effect/vitest"
-import { coroutine } from "../../../src/kv/lua/Coroutines.js"
-import { libraries } from "../../../src/kv/lua/library/Libraries.js"
-import * as Lua from "../../../src/kv/lua/Lua.js"
-import { coroutineExamples, PRELUDE } from "./Examples.js"
-import { contextOf, resultOf } from "./Running.js"
+import { coroutine } from "../../../src/kv/lua/Coroutines.ts"
+import { libraries } from "../../../src/kv/lua/library/Libraries.ts"
+import * as Lua from "../../../src/kv/lua/Lua.ts"
+import { coroutineExamples, PRELUDE } from "./Examples.ts"
+import { contextOf, resultOf } from "./Running.ts"
 
 const environment = Lua.environmentOf({ ...libraries, coroutine })
 

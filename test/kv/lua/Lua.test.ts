@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { STEP_BYTES } from "../../../src/base/Steps.js"
-import { CALLS_LIMIT } from "../../../src/kv/lua/CallStack.js"
-import * as Lua from "../../../src/kv/lua/Lua.js"
-import { call, Native } from "../../../src/kv/lua/Native.js"
-import { IS_LONG } from "../../Long.js"
-import { examples, PRELUDE } from "./Examples.js"
-import { damaged, randomProgram } from "./RandomProgram.js"
-import { contextOf, resultOf } from "./Running.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { STEP_BYTES } from "../../../src/base/Steps.ts"
+import { CALLS_LIMIT } from "../../../src/kv/lua/CallStack.ts"
+import * as Lua from "../../../src/kv/lua/Lua.ts"
+import { call, Native } from "../../../src/kv/lua/Native.ts"
+import { IS_LONG } from "../../Long.ts"
+import { examples, PRELUDE } from "./Examples.ts"
+import { damaged, randomProgram } from "./RandomProgram.ts"
+import { contextOf, resultOf } from "./Running.ts"
 
 const workOf = (source: string): number => {
   const context = contextOf()

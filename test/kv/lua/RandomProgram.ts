@@ -6,7 +6,7 @@
  * The log must be the same in Redis, so it shows no address, no order of `pairs` and no sign of NaN
  * or of zero, which Lua 5.1 takes from the first constant of a function that equals it.
  */
-import type { Draw } from "../../../src/base/PseudoRandom.js"
+import type { Draw } from "../../../src/base/PseudoRandom.ts"
 
 const PRELUDE = `local out = {}
 local function log(...)

@@ -1,12 +1,12 @@
 /** Runs programs of Lua for tests, and shows what came of them as text. */
-import { finish } from "../../../src/base/Steps.js"
-import { Context } from "../../../src/kv/lua/Context.js"
-import { LuaError } from "../../../src/kv/lua/Errors.js"
-import { libraries } from "../../../src/kv/lua/library/Libraries.js"
-import * as Lua from "../../../src/kv/lua/Lua.js"
-import { Meter } from "../../../src/kv/lua/Meter.js"
-import type { Value } from "../../../src/kv/lua/Value.js"
-import { typeOf } from "../../../src/kv/lua/Value.js"
+import { finish } from "../../../src/base/Steps.ts"
+import { Context } from "../../../src/kv/lua/Context.ts"
+import { LuaError } from "../../../src/kv/lua/Errors.ts"
+import { libraries } from "../../../src/kv/lua/library/Libraries.ts"
+import * as Lua from "../../../src/kv/lua/Lua.ts"
+import { Meter } from "../../../src/kv/lua/Meter.ts"
+import type { Value } from "../../../src/kv/lua/Value.ts"
+import { typeOf } from "../../../src/kv/lua/Value.ts"
 
 const standard = Lua.environmentOf(libraries)
 

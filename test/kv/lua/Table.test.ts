@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { Meter } from "../../../src/kv/lua/Meter.js"
-import { Table } from "../../../src/kv/lua/Table.js"
-import type { Value } from "../../../src/kv/lua/Value.js"
-import { runs } from "../../Long.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { Meter } from "../../../src/kv/lua/Meter.ts"
+import { Table } from "../../../src/kv/lua/Table.ts"
+import type { Value } from "../../../src/kv/lua/Value.ts"
+import { runs } from "../../Long.ts"
 
 const ODD_KEYS: ReadonlyArray<Value> = [0, -1, 1.5, 2 ** 31, Infinity, "", "1", "2", true, false]
 

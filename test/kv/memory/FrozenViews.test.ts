@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Key } from "../../../src/contract/Key.js"
-import { Replica } from "../types/Replica.js"
+import type { Key } from "../../../src/contract/Key.ts"
+import { Replica } from "../types/Replica.ts"
 
 const fill = (replica: Replica, lengthBytes: number): Replica => {
   for (let at = 0; at < 100; at++) replica.run(`SET k${at} ${"v".repeat(lengthBytes)}`)

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { RefStack } from "../../../src/kv/memory/RefStack.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { RefStack } from "../../../src/kv/memory/RefStack.ts"
 
 const popAll = (stack: RefStack) => {
   const refs = []

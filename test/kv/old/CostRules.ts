@@ -1,9 +1,9 @@
 /** The old rules for the cost of writes and for the memory limit (OldEntries.test.ts). */
-import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
-import { WRITES_TOO_MUCH } from "../../../src/kv/commands/EntryBudget.js"
-import type { Shown } from "../types/Replica.js"
-import type { Replica, Rule } from "./Rule.js"
-import { LONG, LOOP, names, NO_COPY, SETTINGS } from "./Rule.js"
+import { OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.ts"
+import { WRITES_TOO_MUCH } from "../../../src/kv/commands/EntryBudget.ts"
+import type { Shown } from "../types/Replica.ts"
+import type { Replica, Rule } from "./Rule.ts"
+import { LONG, LOOP, names, NO_COPY, SETTINGS } from "./Rule.ts"
 
 /** Limits under which an entry can copy a long string once, but not twice. */
 const ONE_COPY = { copied: { one: 2_000, others: 500 } }

@@ -1,9 +1,9 @@
 /** The old rules for types of values, databases, claims and snapshots (OldEntries.test.ts). */
-import { claimOf } from "../../../src/contract/LeaseNames.js"
-import { LEASE_LOST } from "../../../src/contract/replies/ErrorTexts.js"
-import { EARLIEST_MILLIS, TimeReset } from "../../../src/kv/store/TimeReset.js"
-import type { Rule } from "./Rule.js"
-import { FILL, KEY, LONG, names, TAG } from "./Rule.js"
+import { claimOf } from "../../../src/contract/LeaseNames.ts"
+import { LEASE_LOST } from "../../../src/contract/replies/ErrorTexts.ts"
+import { EARLIEST_MILLIS, TimeReset } from "../../../src/kv/store/TimeReset.ts"
+import type { Rule } from "./Rule.ts"
+import { FILL, KEY, LONG, names, TAG } from "./Rule.ts"
 
 export const DATA: Record<string, Rule> = {
   "a hash that has shrunk forgets its order in a snapshot": {

@@ -1,11 +1,11 @@
 /** The form of the rules that OldEntries.test.ts checks, and the tools that they share. */
-import type { Key } from "../../../src/contract/Key.js"
-import { claimOf } from "../../../src/contract/LeaseNames.js"
-import { PREFIX } from "../../../src/contract/TagKeys.js"
-import * as Limits from "../../../src/kv/Limits.js"
-import { Store } from "../../../src/kv/store/Store.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
-import type { Shown } from "../types/Replica.js"
+import type { Key } from "../../../src/contract/Key.ts"
+import { claimOf } from "../../../src/contract/LeaseNames.ts"
+import { PREFIX } from "../../../src/contract/TagKeys.ts"
+import * as Limits from "../../../src/kv/Limits.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
+import type { Shown } from "../types/Replica.ts"
 
 export class Replica extends ScriptReplica {
   constructor(featureLevel: number, limits: Partial<Limits.Limits> = {}) {

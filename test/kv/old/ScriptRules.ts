@@ -1,8 +1,8 @@
 /** The old rules for scripts (OldEntries.test.ts). */
-import * as Command from "../../../src/contract/Command.js"
-import { WRITES_TOO_MUCH } from "../../../src/kv/commands/EntryBudget.js"
-import type { Rule } from "./Rule.js"
-import { LOOP, NO_COPY, SECRET, SETTINGS } from "./Rule.js"
+import * as Command from "../../../src/contract/Command.ts"
+import { WRITES_TOO_MUCH } from "../../../src/kv/commands/EntryBudget.ts"
+import type { Rule } from "./Rule.ts"
+import { LOOP, NO_COPY, SECRET, SETTINGS } from "./Rule.ts"
 
 export const SCRIPTS: Record<string, Rule> = {
   "a script has a limit of work by default": {

@@ -2,18 +2,18 @@
  * DUMP in a store. That Redis restores its payloads is shown by process/RdbWriting.medium.test.ts.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Steps from "../../../src/base/Steps.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as Levels from "../../../src/contract/Levels.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import { tooLong } from "../../../src/contract/replies/Reply.js"
-import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.js"
-import * as Limits from "../../../src/kv/Limits.js"
-import { Crc64 } from "../../../src/kv/rdb/Crc64.js"
-import { commands } from "../../../src/kv/rdb/DumpCommand.js"
-import { Type, Version } from "../../../src/kv/rdb/Format.js"
-import { Replica, shown } from "../types/Replica.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as Steps from "../../../src/base/Steps.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import { tooLong } from "../../../src/contract/replies/Reply.ts"
+import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.ts"
+import * as Limits from "../../../src/kv/Limits.ts"
+import { Crc64 } from "../../../src/kv/rdb/Crc64.ts"
+import { commands } from "../../../src/kv/rdb/DumpCommand.ts"
+import { Type, Version } from "../../../src/kv/rdb/Format.ts"
+import { Replica, shown } from "../types/Replica.ts"
 
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex")
 

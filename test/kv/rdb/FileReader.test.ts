@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Event } from "../../../src/kv/rdb/FileReader.js"
-import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.js"
-import { Opcode, Type } from "../../../src/kv/rdb/Format.js"
-import { STRING_LIMIT_BYTES } from "../../../src/kv/rdb/Input.js"
-import { BATCH_ITEMS } from "../../../src/kv/rdb/Parts.js"
-import type { Piece } from "./Handmade.js"
+import type { Event } from "../../../src/kv/rdb/FileReader.ts"
+import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.ts"
+import { Opcode, Type } from "../../../src/kv/rdb/Format.ts"
+import { STRING_LIMIT_BYTES } from "../../../src/kv/rdb/Input.ts"
+import { BATCH_ITEMS } from "../../../src/kv/rdb/Parts.ts"
+import type { Piece } from "./Handmade.ts"
 import {
   bytesOf,
   compressed,
@@ -16,8 +16,8 @@ import {
   long,
   stream,
   textOf
-} from "./Handmade.js"
-import { EXPIRES_AT, hasRedis, LIBRARY, sampleOf, servers } from "./Samples.js"
+} from "./Handmade.ts"
+import { EXPIRES_AT, hasRedis, LIBRARY, sampleOf, servers } from "./Samples.ts"
 
 const wordsOf = (value: unknown): ReadonlyArray<string> => {
   if (value instanceof Uint8Array) return [textOf(value)]

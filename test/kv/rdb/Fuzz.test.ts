@@ -3,15 +3,15 @@
  * payloads, for each server. RAFTCACHE_FUZZ_SEED is the seed.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import type { Draw } from "../../../src/base/PseudoRandom.js"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.js"
-import { CHECKSUM_BYTES } from "../../../src/kv/rdb/Format.js"
-import { runs } from "../../Long.js"
-import { bytesOf, eventsOf, withChecksum } from "./Handmade.js"
-import { Restoring } from "./Restoring.js"
-import { hasRedis, sampleOf, servers } from "./Samples.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import type { Draw } from "../../../src/base/PseudoRandom.ts"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { FileReader, RdbError } from "../../../src/kv/rdb/FileReader.ts"
+import { CHECKSUM_BYTES } from "../../../src/kv/rdb/Format.ts"
+import { runs } from "../../Long.ts"
+import { bytesOf, eventsOf, withChecksum } from "./Handmade.ts"
+import { Restoring } from "./Restoring.ts"
+import { hasRedis, sampleOf, servers } from "./Samples.ts"
 
 const CASES = Number(process.env["RAFTCACHE_FUZZ_RDB"] ?? runs(600))
 const SEED = Number(process.env["RAFTCACHE_FUZZ_SEED"] ?? 1)

@@ -1,10 +1,10 @@
 /** Writes RDB by hand, for what no server at hand writes, and gives it to the code under test. */
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import { Crc64 } from "../../../src/kv/rdb/Crc64.js"
-import type { Event } from "../../../src/kv/rdb/FileReader.js"
-import { FileReader } from "../../../src/kv/rdb/FileReader.js"
-import { Opcode, Type, Version } from "../../../src/kv/rdb/Format.js"
-import { Output } from "../../../src/kv/rdb/Output.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import { Crc64 } from "../../../src/kv/rdb/Crc64.ts"
+import type { Event } from "../../../src/kv/rdb/FileReader.ts"
+import { FileReader } from "../../../src/kv/rdb/FileReader.ts"
+import { Opcode, Type, Version } from "../../../src/kv/rdb/Format.ts"
+import { Output } from "../../../src/kv/rdb/Output.ts"
 
 /** A number is one byte, a bigint is a length, a text is a string, and bytes are themselves. */
 export type Piece = number | bigint | string | Uint8Array | ReadonlyArray<Piece>

@@ -1,14 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as Levels from "../../../src/contract/Levels.js"
-import { NOT_UNDERSTOOD, OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
-import * as Limits from "../../../src/kv/Limits.js"
-import { Container, Type, Version } from "../../../src/kv/rdb/Format.js"
-import { commands, WORK_LIMIT_BYTES } from "../../../src/kv/rdb/RestoreCommand.js"
-import { IS_LONG } from "../../Long.js"
-import type { Shown } from "../types/Replica.js"
-import type { Piece } from "./Handmade.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
+import { NOT_UNDERSTOOD, OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.ts"
+import * as Limits from "../../../src/kv/Limits.ts"
+import { Container, Type, Version } from "../../../src/kv/rdb/Format.ts"
+import { commands, WORK_LIMIT_BYTES } from "../../../src/kv/rdb/RestoreCommand.ts"
+import { IS_LONG } from "../../Long.ts"
+import type { Shown } from "../types/Replica.ts"
+import type { Piece } from "./Handmade.ts"
 import {
   bytesOf,
   compressed,
@@ -19,9 +19,9 @@ import {
   long,
   payloadOf,
   stream
-} from "./Handmade.js"
-import { Restoring } from "./Restoring.js"
-import { hasRedis, questionsFor, sampleOf, servers } from "./Samples.js"
+} from "./Handmade.ts"
+import { Restoring } from "./Restoring.ts"
+import { hasRedis, questionsFor, sampleOf, servers } from "./Samples.ts"
 
 /** Leaves out idle times, and the counters of a group, which versions compute differently. */
 const comparable = (question: string, answer: Shown): Shown => {

@@ -8,8 +8,8 @@ import { once } from "node:events"
 import { mkdtemp, readFile, rm } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { isInstalled } from "../../Installed.js"
-import type { Shown } from "../types/Replica.js"
+import { isInstalled } from "../../Installed.ts"
+import type { Shown } from "../types/Replica.ts"
 
 export const hasRedis = isInstalled("redis-server")
 

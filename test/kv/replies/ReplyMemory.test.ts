@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@effect/vitest"
-import type * as Command from "../../../src/contract/Command.js"
-import { VIEW_BYTES } from "../../../src/contract/replies/DeferredReply.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import { DROPPED } from "../../../src/contract/replies/ErrorTexts.js"
-import { complete } from "../../../src/contract/replies/ReplyEncoder.js"
-import { TOO_MANY_VIEWS } from "../../../src/kv/commands/BufferedReply.js"
-import { call, once, Replica, words } from "../clients/Clients.js"
-import { shown } from "../types/Replica.js"
+import type * as Command from "../../../src/contract/Command.ts"
+import { VIEW_BYTES } from "../../../src/contract/replies/DeferredReply.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import { DROPPED } from "../../../src/contract/replies/ErrorTexts.ts"
+import { complete } from "../../../src/contract/replies/ReplyEncoder.ts"
+import { TOO_MANY_VIEWS } from "../../../src/kv/commands/BufferedReply.ts"
+import { call, once, Replica, words } from "../clients/Clients.ts"
+import { shown } from "../types/Replica.ts"
 
 const transaction = (lines: ReadonlyArray<string>): Command.Transaction => ({
   _tag: "Transaction",

@@ -1,16 +1,16 @@
 /** Libraries of functions. redis/conversations/ScriptWords.ts compares their replies with Redis's. */
 import { describe, expect, it } from "@effect/vitest"
-import { finish } from "../../../src/base/Steps.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as Levels from "../../../src/contract/Levels.js"
-import * as Footer from "../../../src/kv/rdb/Footer.js"
-import { Version } from "../../../src/kv/rdb/Format.js"
-import { Output } from "../../../src/kv/rdb/Output.js"
-import * as LibraryPayload from "../../../src/kv/scripts/LibraryPayload.js"
-import { isVerdict } from "../../../src/kv/scripts/Trial.js"
-import { TEXT_LIMIT_BYTES } from "../../../src/kv/store/ScriptTable.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import { ScriptReplica } from "./ScriptReplica.js"
+import { finish } from "../../../src/base/Steps.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
+import * as Footer from "../../../src/kv/rdb/Footer.ts"
+import { Version } from "../../../src/kv/rdb/Format.ts"
+import { Output } from "../../../src/kv/rdb/Output.ts"
+import * as LibraryPayload from "../../../src/kv/scripts/LibraryPayload.ts"
+import { isVerdict } from "../../../src/kv/scripts/Trial.ts"
+import { TEXT_LIMIT_BYTES } from "../../../src/kv/store/ScriptTable.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import { ScriptReplica } from "./ScriptReplica.ts"
 
 const libraryOf = (name: string, functions: Readonly<Record<string, string>>, top = ""): string =>
   [

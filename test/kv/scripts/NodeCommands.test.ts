@@ -1,11 +1,11 @@
 /** What scripts can call from feature level 8 on, and what the same calls do below it. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Command from "../../../src/contract/Command.js"
-import * as Levels from "../../../src/contract/Levels.js"
-import { NOT_UNDERSTOOD } from "../../../src/contract/replies/ErrorTexts.js"
-import { defaultTermsAt } from "../../../src/kv/commands/ScriptBudget.js"
-import * as SubscriberCounts from "../../../src/kv/commands/SubscriberCounts.js"
-import { ScriptReplica } from "./ScriptReplica.js"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
+import { NOT_UNDERSTOOD } from "../../../src/contract/replies/ErrorTexts.ts"
+import { defaultTermsAt } from "../../../src/kv/commands/ScriptBudget.ts"
+import * as SubscriberCounts from "../../../src/kv/commands/SubscriberCounts.ts"
+import { ScriptReplica } from "./ScriptReplica.ts"
 
 const call = (replica: ScriptReplica, line: string) =>
   replica.eval("return redis.pcall(unpack(ARGV))", ...line.split(" "))

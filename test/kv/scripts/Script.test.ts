@@ -1,7 +1,7 @@
 import { expect, it } from "vitest"
-import { COMPILED_BYTES } from "../../../src/kv/commands/ScriptBudget.js"
-import * as Script from "../../../src/kv/scripts/Script.js"
-import { OVERHEAD_BYTES } from "../../../src/kv/store/ScriptTable.js"
+import { COMPILED_BYTES } from "../../../src/kv/commands/ScriptBudget.ts"
+import * as Script from "../../../src/kv/scripts/Script.ts"
+import { OVERHEAD_BYTES } from "../../../src/kv/store/ScriptTable.ts"
 
 it("a replica keeps only the programs that it has compiled last", () => {
   const cache = new Script.Cache()

@@ -1,6 +1,6 @@
 /** A script is long for the work that it does, and not for the size of its keys. */
 import { beforeAll, describe, expect, it } from "vitest"
-import { ScriptReplica } from "./ScriptReplica.js"
+import { ScriptReplica } from "./ScriptReplica.ts"
 
 const replica = new ScriptReplica()
 

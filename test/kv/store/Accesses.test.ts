@@ -1,8 +1,8 @@
 /** As in Redis, a command that finds its key counts as a use of it, even if it changes nothing. */
 import { describe, expect, it } from "vitest"
-import type { Key } from "../../../src/contract/Key.js"
-import * as Usage from "../../../src/kv/store/Usage.js"
-import { Replica } from "../types/Replica.js"
+import type { Key } from "../../../src/contract/Key.ts"
+import * as Usage from "../../../src/kv/store/Usage.ts"
+import { Replica } from "../types/Replica.ts"
 
 const VALUES = [
   "set s v",

@@ -1,11 +1,11 @@
 /** A long string is edited in place, unless a reader or an expiry forbids that. */
 import { describe, expect, it } from "vitest"
-import * as Steps from "../../../src/base/Steps.js"
-import * as Command from "../../../src/contract/Command.js"
-import type { Key } from "../../../src/contract/Key.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import { NEWEST } from "../../../src/raft/FeatureLevel.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import * as Steps from "../../../src/base/Steps.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const BITS = 8 * 200_000
 

@@ -1,14 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import type { Key } from "../../../src/contract/Key.js"
-import * as Layout from "../../../src/kv/memory/Layout.js"
-import { Keys } from "../../../src/kv/store/Keys.js"
-import type { FrozenKeys, KeysView } from "../../../src/kv/store/KeysView.js"
-import { Hash } from "../../../src/kv/types/hash/Hash.js"
-import { placeOf } from "../../../src/kv/values/HashOrderedMap.js"
-import * as Garbage from "../../Garbage.js"
-import { itHolds } from "../../Properties.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import * as Layout from "../../../src/kv/memory/Layout.ts"
+import { Keys } from "../../../src/kv/store/Keys.ts"
+import type { FrozenKeys, KeysView } from "../../../src/kv/store/KeysView.ts"
+import { Hash } from "../../../src/kv/types/hash/Hash.ts"
+import { placeOf } from "../../../src/kv/values/HashOrderedMap.ts"
+import * as Garbage from "../../Garbage.ts"
+import { itHolds } from "../../Properties.ts"
 
 interface Written {
   readonly value: string

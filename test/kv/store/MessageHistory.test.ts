@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { MessageHistory } from "../../../src/kv/store/MessageHistory.js"
+import { MessageHistory } from "../../../src/kv/store/MessageHistory.ts"
 
 const [NEWS, OTHER] = [Uint8Array.of(1), Uint8Array.of(2)]
 

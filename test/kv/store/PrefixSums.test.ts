@@ -1,9 +1,9 @@
 /** The sums of `raftcache keys`. */
 import { expect, it } from "vitest"
-import type { Key } from "../../../src/contract/Key.js"
-import type { Policy } from "../../../src/kv/store/MemoryPolicy.js"
-import * as PrefixSums from "../../../src/kv/store/PrefixSums.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import type { Key } from "../../../src/contract/Key.ts"
+import type { Policy } from "../../../src/kv/store/MemoryPolicy.ts"
+import * as PrefixSums from "../../../src/kv/store/PrefixSums.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const pagesOf = ({ store }: ScriptReplica, prefix = "") => {
   const pages = [PrefixSums.page(store, 0, prefix as Key)]

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest"
-import * as Layout from "../../../src/kv/memory/Layout.js"
-import * as ReplicaDigest from "../../../src/kv/store/ReplicaDigest.js"
-import { Store } from "../../../src/kv/store/Store.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import * as Layout from "../../../src/kv/memory/Layout.ts"
+import * as ReplicaDigest from "../../../src/kv/store/ReplicaDigest.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const MANY = Array.from({ length: 4_000 }, (_, at) => at).join(" ")
 

@@ -1,15 +1,15 @@
 /** A leader whose evictions do not keep up logs the fills that need memory without their values. */
 import { expect, it } from "vitest"
-import * as Command from "../../../src/contract/Command.js"
-import type { Key } from "../../../src/contract/Key.js"
-import type { Batched, Fill } from "../../../src/contract/LeaseCommand.js"
-import { claimOf } from "../../../src/contract/LeaseNames.js"
-import { LEASE_LOST, OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.js"
-import { PREFIX } from "../../../src/contract/TagKeys.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import * as Eviction from "../../../src/kv/store/Eviction.js"
-import { Shedding } from "../../../src/kv/store/Shedding.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import * as Command from "../../../src/contract/Command.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import type { Batched, Fill } from "../../../src/contract/LeaseCommand.ts"
+import { claimOf } from "../../../src/contract/LeaseNames.ts"
+import { LEASE_LOST, OUT_OF_MEMORY } from "../../../src/contract/replies/ErrorTexts.ts"
+import { PREFIX } from "../../../src/contract/TagKeys.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import * as Eviction from "../../../src/kv/store/Eviction.ts"
+import { Shedding } from "../../../src/kv/store/Shedding.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const LIMIT_BYTES = 100_000
 

@@ -1,12 +1,12 @@
 /** The chores of a leader, with its real clock and store. Each command is applied at once. */
 import { describe, expect, it } from "vitest"
-import * as Levels from "../../../src/contract/Levels.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import { Store } from "../../../src/kv/store/Store.js"
-import { EARLIEST_MILLIS, PATIENCE_MILLIS } from "../../../src/kv/store/TimeReset.js"
-import { ClusterClock } from "../../../src/node/checks/ClusterClock.js"
-import { LeaderChores } from "../../../src/node/LeaderChores.js"
-import { TICK_MILLIS } from "../../../src/node/Ticker.js"
+import * as Levels from "../../../src/contract/Levels.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
+import { EARLIEST_MILLIS, PATIENCE_MILLIS } from "../../../src/kv/store/TimeReset.ts"
+import { ClusterClock } from "../../../src/node/checks/ClusterClock.ts"
+import { LeaderChores } from "../../../src/node/LeaderChores.ts"
+import { TICK_MILLIS } from "../../../src/node/Ticker.ts"
 
 const HOUR = 3_600_000
 const START = EARLIEST_MILLIS + 1_000 * HOUR

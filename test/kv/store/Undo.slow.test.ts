@@ -3,18 +3,18 @@
  * command table. One of them has a tiny layout, and does not simply run these scripts.
  */
 import { describe, expect, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as Limits from "../../../src/kv/Limits.js"
-import * as Layout from "../../../src/kv/memory/Layout.js"
-import { Store } from "../../../src/kv/store/Store.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import { isDangerous } from "../../../src/sim/cache/DescribedRequests.js"
-import { EPOCH_MILLIS } from "../../../src/sim/engine/SimClock.js"
-import { described } from "../../../src/sim/types/TypesRequests.js"
-import { runs } from "../../Long.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import * as Limits from "../../../src/kv/Limits.ts"
+import * as Layout from "../../../src/kv/memory/Layout.ts"
+import { Store } from "../../../src/kv/store/Store.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import { isDangerous } from "../../../src/sim/cache/DescribedRequests.ts"
+import { EPOCH_MILLIS } from "../../../src/sim/engine/SimClock.ts"
+import { described } from "../../../src/sim/types/TypesRequests.ts"
+import { runs } from "../../Long.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const ROUNDS = 250
 const SEEDS = Array.from({ length: runs(8) }, (_, at) => at + 1)

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import * as Usage from "../../../src/kv/store/Usage.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import * as Usage from "../../../src/kv/store/Usage.ts"
 
 const MINUTE_MILLIS = 60_000
 

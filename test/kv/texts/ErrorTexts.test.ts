@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { assert, it } from "vitest"
-import * as SourceTexts from "./SourceTexts.js"
+import * as SourceTexts from "./SourceTexts.ts"
 
 /** A text has one line for each place, so that a change of only one place is found. */
 const LIST = join(import.meta.dirname, "released.txt")

@@ -5,7 +5,7 @@ import { fullAncestor } from "acorn-walk"
 import { transform } from "esbuild"
 import { readdirSync, readFileSync } from "node:fs"
 import { join, sep } from "node:path"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
 
 const SOURCES = join(import.meta.dirname, "../../../src")
 

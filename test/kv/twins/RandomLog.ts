@@ -2,17 +2,17 @@
  * Makes a log from a seed, with local events between its entries. Each log has few keys and only
  * some of the commands, so that rare sequences of commands become frequent.
  */
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { STEP_BYTES } from "../../../src/base/Steps.js"
-import type { Key } from "../../../src/contract/Key.js"
-import type { LeaseCommand } from "../../../src/contract/LeaseCommand.js"
-import { claimOf, nameOf } from "../../../src/contract/LeaseNames.js"
-import * as Levels from "../../../src/contract/Levels.js"
-import * as Layout from "../../../src/kv/memory/Layout.js"
-import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.js"
-import { NEWEST } from "../../../src/raft/FeatureLevel.js"
-import type { Forms, Request } from "./Requests.js"
-import * as Requests from "./Requests.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { STEP_BYTES } from "../../../src/base/Steps.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import type { LeaseCommand } from "../../../src/contract/LeaseCommand.ts"
+import { claimOf, nameOf } from "../../../src/contract/LeaseNames.ts"
+import * as Levels from "../../../src/contract/Levels.ts"
+import * as Layout from "../../../src/kv/memory/Layout.ts"
+import * as MemoryPolicy from "../../../src/kv/store/MemoryPolicy.ts"
+import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
+import type { Forms, Request } from "./Requests.ts"
+import * as Requests from "./Requests.ts"
 
 /** `Nested` is a script in a transaction. `Undone` is a long script that is stopped. */
 export interface Calls {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest"
-import * as Layout from "../../../src/kv/memory/Layout.js"
-import { NEWEST } from "../../../src/raft/FeatureLevel.js"
-import { failureOf } from "./Twins.js"
+import * as Layout from "../../../src/kv/memory/Layout.ts"
+import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
+import { failureOf } from "./Twins.ts"
 
 it("XINFO CONSUMERS shows the idle times of one moment, although it runs in steps", () => {
   const requests = ["create k g 0 mkstream", "createconsumer k g a", "createconsumer k g b"]

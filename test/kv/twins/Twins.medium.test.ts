@@ -5,11 +5,11 @@
  */
 import { randomInt } from "node:crypto"
 import { it } from "vitest"
-import { IS_LONG, runs } from "../../Long.js"
-import { turn } from "../../Turn.js"
-import type { Event, Log } from "./RandomLog.js"
-import { randomLog } from "./RandomLog.js"
-import { failureOf } from "./Twins.js"
+import { IS_LONG, runs } from "../../Long.ts"
+import { turn } from "../../Turn.ts"
+import type { Event, Log } from "./RandomLog.ts"
+import { randomLog } from "./RandomLog.ts"
+import { failureOf } from "./Twins.ts"
 
 const MINUTES = Number(process.env["RAFTCACHE_TWINS_MINUTES"] ?? 0)
 const SEED = process.env["RAFTCACHE_TWINS_SEED"]

@@ -1,16 +1,16 @@
 /** Applies one log to replicas that differ only in their local state, and compares them. */
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Command from "../../../src/contract/Command.js"
-import type { Key } from "../../../src/contract/Key.js"
-import { nameOf } from "../../../src/contract/LeaseNames.js"
-import * as TagKeys from "../../../src/contract/TagKeys.js"
-import * as Eviction from "../../../src/kv/store/Eviction.js"
-import type { Store } from "../../../src/kv/store/Store.js"
-import { digest } from "../../../src/kv/store/StoreDigest.js"
-import type { Calls, Event, Log, Read } from "./RandomLog.js"
-import type { Request } from "./Requests.js"
-import { scriptOf } from "./Requests.js"
-import { Twin } from "./Twin.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import { nameOf } from "../../../src/contract/LeaseNames.ts"
+import * as TagKeys from "../../../src/contract/TagKeys.ts"
+import * as Eviction from "../../../src/kv/store/Eviction.ts"
+import type { Store } from "../../../src/kv/store/Store.ts"
+import { digest } from "../../../src/kv/store/StoreDigest.ts"
+import type { Calls, Event, Log, Read } from "./RandomLog.ts"
+import type { Request } from "./Requests.ts"
+import { scriptOf } from "./Requests.ts"
+import { Twin } from "./Twin.ts"
 
 /** Number of entries between two comparisons of the data, because a digest visits all data. */
 const ENTRIES_PER_DIGEST = 20

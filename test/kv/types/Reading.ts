@@ -1,8 +1,8 @@
 /** Runs a read in steps, as a connection does, while other commands write between the steps. */
-import * as Command from "../../../src/contract/Command.js"
-import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import type { Replica } from "./Replica.js"
+import * as Command from "../../../src/contract/Command.ts"
+import { ReplyEncoder } from "../../../src/contract/replies/ReplyEncoder.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import type { Replica } from "./Replica.ts"
 
 /** The encoded reply, and the number of pauses. `between` is called before each step. */
 export const readInSteps = ({ store }: Replica, line: string, between = (): unknown => 0) => {

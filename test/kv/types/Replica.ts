@@ -1,13 +1,13 @@
 /** A store that applies commands, given as lines of words, and shows their replies and events. */
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import { complete } from "../../../src/contract/replies/ReplyEncoder.js"
-import * as Limits from "../../../src/kv/Limits.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import type * as Layout from "../../../src/kv/memory/Layout.js"
-import * as Store from "../../../src/kv/store/Store.js"
-import { NEWEST } from "../../../src/raft/FeatureLevel.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import { complete } from "../../../src/contract/replies/ReplyEncoder.ts"
+import * as Limits from "../../../src/kv/Limits.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import type * as Layout from "../../../src/kv/memory/Layout.ts"
+import * as Store from "../../../src/kv/store/Store.ts"
+import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
 
 /** A command as a line of words, or the log's time in milliseconds. */
 export type Step = string | number

@@ -1,10 +1,10 @@
 /** Work that frequent commands leave out, counted instead of timed, and what must still hold. */
 import { afterEach, describe, expect, it, vi } from "@effect/vitest"
-import type { Key } from "../../../src/contract/Key.js"
-import { PackedFields } from "../../../src/kv/types/hash/PackedFields.js"
-import * as HyperLogLog from "../../../src/kv/types/string/HyperLogLog.js"
-import { ScriptReplica } from "../scripts/ScriptReplica.js"
-import { Replica } from "./Replica.js"
+import type { Key } from "../../../src/contract/Key.ts"
+import { PackedFields } from "../../../src/kv/types/hash/PackedFields.ts"
+import * as HyperLogLog from "../../../src/kv/types/string/HyperLogLog.ts"
+import { ScriptReplica } from "../scripts/ScriptReplica.ts"
+import { Replica } from "./Replica.ts"
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import { types } from "../../../src/kv/types/Types.js"
-import { FLAGS, LEASE, PROCESS } from "../../../src/kv/values/SnapshotKind.js"
+import { types } from "../../../src/kv/types/Types.ts"
+import { FLAGS, LEASE, PROCESS } from "../../../src/kv/values/SnapshotKind.ts"
 
 describe("the table of types", () => {
   it("has each type at the index that is its code", () => {

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import type * as Key from "../../../src/contract/Key.js"
-import { HashOrderedMap } from "../../../src/kv/values/HashOrderedMap.js"
-import { itHolds } from "../../Properties.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import type * as Key from "../../../src/contract/Key.ts"
+import { HashOrderedMap } from "../../../src/kv/values/HashOrderedMap.ts"
+import { itHolds } from "../../Properties.ts"
 
 const names = fc.string({ maxLength: 8 }).map((name) => name as Key.Key)
 

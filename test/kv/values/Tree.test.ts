@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import * as Steps from "../../../src/base/Steps.js"
-import { Leaf } from "../../../src/kv/values/Leaf.js"
-import type { Shape } from "../../../src/kv/values/Tree.js"
-import { standardShape, Tree } from "../../../src/kv/values/Tree.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import * as Steps from "../../../src/base/Steps.ts"
+import { Leaf } from "../../../src/kv/values/Leaf.ts"
+import type { Shape } from "../../../src/kv/values/Tree.ts"
+import { standardShape, Tree } from "../../../src/kv/values/Tree.ts"
 
 const tiny: Shape = { leafBytes: 32, children: 4 }
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Layout from "../../../src/kv/memory/Layout.js"
-import * as HeapLimit from "../../../src/live/memory/HeapLimit.js"
+import * as Layout from "../../../src/kv/memory/Layout.ts"
+import * as HeapLimit from "../../../src/live/memory/HeapLimit.ts"
 
 const MIB = 1024 * 1024
 const GIB = 1024 * MIB

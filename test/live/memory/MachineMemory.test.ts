@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "@effect/vitest"
 import { totalmem } from "node:os"
-import * as MachineMemory from "../../../src/live/memory/MachineMemory.js"
+import * as MachineMemory from "../../../src/live/memory/MachineMemory.ts"
 
 const NONE = "9223372036854771712"
 

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { LocalStore } from "../../../src/access/node/LocalStore.js"
-import { Drops, LARGE_BYTES as LARGE } from "../../../src/kv/store/Drops.js"
-import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.js"
-import { Node } from "../../../src/node/Node.js"
+import { LocalStore } from "../../../src/access/node/LocalStore.ts"
+import { Drops, LARGE_BYTES as LARGE } from "../../../src/kv/store/Drops.ts"
+import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.ts"
+import { Node } from "../../../src/node/Node.ts"
 
 /** Gives the keys these sizes, one after the other. Returns the collections at each size. */
 const collectionsAt = (...sizes: ReadonlyArray<number>) =>

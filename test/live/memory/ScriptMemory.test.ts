@@ -1,5 +1,5 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as ScriptMemory from "../../../src/live/memory/ScriptMemory.js"
+import * as ScriptMemory from "../../../src/live/memory/ScriptMemory.ts"
 
 const GIB = 2 ** 30
 

@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest"
-import { LateSync } from "../../../src/live/LateSync.js"
-import * as DiskMetrics from "../../../src/live/metrics/DiskMetrics.js"
+import { LateSync } from "../../../src/live/LateSync.ts"
+import * as DiskMetrics from "../../../src/live/metrics/DiskMetrics.ts"
 
 it.each([{ bsize: 2 ** 20, frsize: 4096 }, { bsize: 4096 }, { bsize: 4096, frsize: 0 }])(
   "a disk with %j has blocks of 4 KiB",

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Result } from "effect"
-import { peerProtectionOf } from "../../../src/live/metrics/SettingMetrics.js"
-import * as NodeOptions from "../../../src/live/NodeOptions.js"
+import { peerProtectionOf } from "../../../src/live/metrics/SettingMetrics.ts"
+import * as NodeOptions from "../../../src/live/NodeOptions.ts"
 
 const secret = "s".repeat(32)
 

@@ -3,11 +3,11 @@ import { afterEach, describe, expect, it } from "@effect/vitest"
 import { Result } from "effect"
 import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import * as CommandFlags from "../../../src/cli/CommandFlags.js"
-import * as Flags from "../../../src/cli/Flags.js"
-import * as NodeOptions from "../../../src/live/NodeOptions.js"
-import * as DataFolder from "../../../src/node/log/DataFolder.js"
-import { cleanUp, temporaryFolder } from "../../process/Cluster.js"
+import * as CommandFlags from "../../../src/cli/CommandFlags.ts"
+import * as Flags from "../../../src/cli/Flags.ts"
+import * as NodeOptions from "../../../src/live/NodeOptions.ts"
+import * as DataFolder from "../../../src/node/log/DataFolder.ts"
+import { cleanUp, temporaryFolder } from "../../process/Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -5,11 +5,11 @@
 import { Deferred, Effect, FiberSet, Queue, type Scope } from "effect"
 import type { AddressInfo } from "node:net"
 import * as Net from "node:net"
-import * as Frame from "../../../src/wire/Frame.js"
-import * as Handshake from "../../../src/wire/Handshake.js"
-import type { Lineage } from "../../../src/wire/Lineage.js"
-import { freePorts } from "../../process/Cluster.js"
-import * as FakeKnownPeers from "../../service/FakeKnownPeers.js"
+import * as Frame from "../../../src/wire/Frame.ts"
+import * as Handshake from "../../../src/wire/Handshake.ts"
+import type { Lineage } from "../../../src/wire/Lineage.ts"
+import { freePorts } from "../../process/Cluster.ts"
+import * as FakeKnownPeers from "../../service/FakeKnownPeers.ts"
 
 export const host = "127.0.0.1"
 

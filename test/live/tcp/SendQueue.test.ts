@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import { OVERHEAD_BYTES, SendQueue } from "../../../src/live/tcp/SendQueue.js"
-import { itHolds } from "../../Properties.js"
+import { OVERHEAD_BYTES, SendQueue } from "../../../src/live/tcp/SendQueue.ts"
+import { itHolds } from "../../Properties.ts"
 
 const drain = (queue: SendQueue): ReadonlyArray<Uint8Array> => {
   const all: Array<Uint8Array> = []

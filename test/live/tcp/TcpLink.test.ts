@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch, Option, Queue } from "effect"
 import { TestClock } from "effect/testing"
-import { BACK_OFF_MIN_MILLIS, UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/TcpLink.js"
-import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
-import * as Handshake from "../../../src/wire/Handshake.js"
-import { join } from "../../service/NetworkContract.js"
-import * as RawPeer from "./RawPeer.js"
+import { BACK_OFF_MIN_MILLIS, UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/TcpLink.ts"
+import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.ts"
+import * as Handshake from "../../../src/wire/Handshake.ts"
+import { join } from "../../service/NetworkContract.ts"
+import * as RawPeer from "./RawPeer.ts"
 
 /** A node n1 that listens on `port` and whose only peer is n2, a raw listener. */
 const dialling = (

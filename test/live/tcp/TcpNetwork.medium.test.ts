@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Queue } from "effect"
-import * as ClusterSecret from "../../../src/live/tcp/ClusterSecret.js"
-import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
-import * as Members from "../../../src/service/Members.js"
-import { contract, join } from "../../service/NetworkContract.js"
-import * as RawPeer from "./RawPeer.js"
+import * as ClusterSecret from "../../../src/live/tcp/ClusterSecret.ts"
+import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.ts"
+import * as Members from "../../../src/service/Members.ts"
+import { contract, join } from "../../service/NetworkContract.ts"
+import * as RawPeer from "./RawPeer.ts"
 
 /** Three nodes on free ports of this machine. `gate` controls the connections of n1. */
 const world = (

@@ -3,11 +3,11 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Logger, Queue, References } from "effect"
-import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.js"
-import * as Members from "../../../src/service/Members.js"
-import type * as Handshake from "../../../src/wire/Handshake.js"
-import { join } from "../../service/NetworkContract.js"
-import * as RawPeer from "./RawPeer.js"
+import * as TcpNetwork from "../../../src/live/tcp/TcpNetwork.ts"
+import * as Members from "../../../src/service/Members.ts"
+import type * as Handshake from "../../../src/wire/Handshake.ts"
+import { join } from "../../service/NetworkContract.ts"
+import * as RawPeer from "./RawPeer.ts"
 
 const one: Handshake.Versions = { min: 1, max: 1 }
 const both: Handshake.Versions = { min: 1, max: 2 }

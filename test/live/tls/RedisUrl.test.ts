@@ -1,8 +1,8 @@
 /** The ways to write where a Redis port is. */
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import type { Address } from "../../../src/live/RedisClient.js"
-import * as RedisUrl from "../../../src/live/tls/RedisUrl.js"
+import type { Address } from "../../../src/live/RedisClient.ts"
+import * as RedisUrl from "../../../src/live/tls/RedisUrl.ts"
 
 const addressOf = (text: string, access?: RedisUrl.Access): Address =>
   RedisUrl.addressOf(Result.getOrThrow(RedisUrl.parse(text)), access)

@@ -4,9 +4,9 @@ import { Effect } from "effect"
 import { createPrivateKey } from "node:crypto"
 import { readFileSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import * as TlsFiles from "../../../src/live/tls/TlsFiles.js"
-import * as Certificates from "../Certificates.js"
-import { temporaryFolder } from "../TemporaryFolder.js"
+import * as TlsFiles from "../../../src/live/tls/TlsFiles.ts"
+import * as Certificates from "../Certificates.ts"
+import { temporaryFolder } from "../TemporaryFolder.ts"
 
 const DAY_MILLIS = 24 * 60 * 60 * 1000
 

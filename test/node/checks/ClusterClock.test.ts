@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import { ClusterClock, READING_MILLIS } from "../../../src/node/checks/ClusterClock.js"
+import { ClusterClock, READING_MILLIS } from "../../../src/node/checks/ClusterClock.ts"
 
 const DAY = 86_400_000
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
-import * as Digester from "../../../src/node/checks/Digester.js"
-import { realClock } from "../../Clocks.js"
+import * as Digester from "../../../src/node/checks/Digester.ts"
+import { realClock } from "../../Clocks.ts"
 
 /**
  * What happens during a digest whose steps have the durations `stepMillis`. The digest replaces

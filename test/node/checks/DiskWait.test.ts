@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
-import * as DiskWait from "../../../src/node/checks/DiskWait.js"
-import * as Ticker from "../../../src/node/Ticker.js"
+import * as DiskWait from "../../../src/node/checks/DiskWait.ts"
+import * as Ticker from "../../../src/node/Ticker.ts"
 
 it("the wait for the disk includes a deferred fsync, for which no write waits", () => {
   let isSynced = false

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { SlowFollowers } from "../../../src/node/checks/SlowFollowers.js"
+import { SlowFollowers } from "../../../src/node/checks/SlowFollowers.ts"
 
 const WRITTEN = 100
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
-import * as DiskWriter from "../../../src/node/log/DiskWriter.js"
-import type { Write } from "../../../src/raft/Action.js"
-import * as Entry from "../../../src/raft/Entry.js"
-import type { Storage } from "../../../src/service/Storage.js"
+import * as DiskWriter from "../../../src/node/log/DiskWriter.ts"
+import type { Write } from "../../../src/raft/Action.ts"
+import * as Entry from "../../../src/raft/Entry.ts"
+import type { Storage } from "../../../src/service/Storage.ts"
 
 const MIB = 1 << 20
 

@@ -2,11 +2,11 @@ import { afterEach, describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import * as NodeDisk from "../../../src/live/NodeDisk.js"
-import * as SnapshotFiles from "../../../src/node/log/SnapshotFiles.js"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import { Storage } from "../../../src/service/Storage.js"
-import { cleanUp, temporaryFolder } from "../../process/Cluster.js"
+import * as NodeDisk from "../../../src/live/NodeDisk.ts"
+import * as SnapshotFiles from "../../../src/node/log/SnapshotFiles.ts"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import { Storage } from "../../../src/service/Storage.ts"
+import { cleanUp, temporaryFolder } from "../../process/Cluster.ts"
 
 afterEach(cleanUp)
 

@@ -5,11 +5,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Latch, References, Result } from "effect"
 import { TestClock } from "effect/testing"
-import * as KnownPeers from "../../../src/node/log/KnownPeers.js"
-import { Disk } from "../../../src/service/Disk.js"
-import type { KnownPeers as Service } from "../../../src/service/Storage.js"
-import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
-import * as Lineage from "../../../src/wire/Lineage.js"
+import * as KnownPeers from "../../../src/node/log/KnownPeers.ts"
+import { Disk } from "../../../src/service/Disk.ts"
+import type { KnownPeers as Service } from "../../../src/service/Storage.ts"
+import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.ts"
+import * as Lineage from "../../../src/wire/Lineage.ts"
 
 /** The lineage of a folder that these processes have opened, one letter for each. */
 const after = (processes: string): Lineage.Lineage => ({

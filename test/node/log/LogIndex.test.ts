@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.js"
-import { Disk } from "../../../src/service/Disk.js"
-import { Storage } from "../../../src/service/Storage.js"
-import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
-import { segments, written } from "./LogOnMemory.js"
-import { entry, options, persist } from "./StorageContract.js"
+import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.ts"
+import { Disk } from "../../../src/service/Disk.ts"
+import { Storage } from "../../../src/service/Storage.ts"
+import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.ts"
+import { segments, written } from "./LogOnMemory.ts"
+import { entry, options, persist } from "./StorageContract.ts"
 
 describe("a read of several parts of the log", () => {
   it.effect("ends at the wanted size, or before a part that is damaged", () => {

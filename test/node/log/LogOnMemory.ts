@@ -3,12 +3,12 @@
  * recovery.
  */
 import { Effect, Layer, References, Result } from "effect"
-import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.js"
-import type { Persist } from "../../../src/raft/Action.js"
-import type { Recovered, StorageError } from "../../../src/service/Storage.js"
-import { Storage } from "../../../src/service/Storage.js"
-import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
-import { entry, inEffects, options, persist } from "./StorageContract.js"
+import * as WriteAheadLog from "../../../src/node/log/WriteAheadLog.ts"
+import type { Persist } from "../../../src/raft/Action.ts"
+import type { Recovered, StorageError } from "../../../src/service/Storage.ts"
+import { Storage } from "../../../src/service/Storage.ts"
+import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.ts"
+import { entry, inEffects, options, persist } from "./StorageContract.ts"
 
 export interface Session {
   readonly recovered: Recovered

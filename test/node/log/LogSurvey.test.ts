@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
 import { crc32 } from "node:zlib"
-import * as LogSurvey from "../../../src/node/log/LogSurvey.js"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
-import { calls, recover, refusal, segments, state, written } from "./LogOnMemory.js"
-import * as StorageContract from "./StorageContract.js"
+import * as LogSurvey from "../../../src/node/log/LogSurvey.ts"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.ts"
+import { calls, recover, refusal, segments, state, written } from "./LogOnMemory.ts"
+import * as StorageContract from "./StorageContract.ts"
 
 const survey = (disk: MemoryDisk.MemoryDisk, visit: LogSurvey.Visit = () => {}) =>
   Effect.runSync(

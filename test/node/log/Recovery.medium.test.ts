@@ -1,14 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import * as Segment from "../../../src/node/log/Segment.js"
-import type { Persist } from "../../../src/raft/Action.js"
-import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
-import * as Bytes from "../../../src/wire/Bytes.js"
-import * as LogFrame from "../../../src/wire/LogFrame.js"
-import { STRIDE } from "../../Long.js"
-import { turn } from "../../Turn.js"
-import { calls, open, recover, refusal, segments, state, written } from "./LogOnMemory.js"
-import { entry, persist, stateAfter } from "./StorageContract.js"
+import * as Segment from "../../../src/node/log/Segment.ts"
+import type { Persist } from "../../../src/raft/Action.ts"
+import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.ts"
+import * as Bytes from "../../../src/wire/Bytes.ts"
+import * as LogFrame from "../../../src/wire/LogFrame.ts"
+import { STRIDE } from "../../Long.ts"
+import { turn } from "../../Turn.ts"
+import { calls, open, recover, refusal, segments, state, written } from "./LogOnMemory.ts"
+import { entry, persist, stateAfter } from "./StorageContract.ts"
 
 type Calls = ReadonlyArray<ReadonlyArray<Persist>>
 

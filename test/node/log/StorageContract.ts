@@ -4,12 +4,12 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, type Layer, type Scope } from "effect"
-import type { Options } from "../../../src/node/log/WriteAheadLog.js"
-import type { HardState, Persist, Write } from "../../../src/raft/Action.js"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as Entry from "../../../src/raft/Entry.js"
-import type { Recovered, StorageError } from "../../../src/service/Storage.js"
-import { Storage } from "../../../src/service/Storage.js"
+import type { Options } from "../../../src/node/log/WriteAheadLog.ts"
+import type { HardState, Persist, Write } from "../../../src/raft/Action.ts"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import * as Entry from "../../../src/raft/Entry.ts"
+import type { Recovered, StorageError } from "../../../src/service/Storage.ts"
+import { Storage } from "../../../src/service/Storage.ts"
 
 export type Open = (options: Options) => Layer.Layer<Storage, StorageError>
 

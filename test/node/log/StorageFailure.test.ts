@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import { fromDisk, ofPeers, ofReceived, ofSnapshot } from "../../../src/node/log/StorageFailure.js"
-import { DiskError } from "../../../src/service/Disk.js"
+import { fromDisk, ofPeers, ofReceived, ofSnapshot } from "../../../src/node/log/StorageFailure.ts"
+import { DiskError } from "../../../src/service/Disk.ts"
 
 describe.each(Object.entries({ fromDisk, ofSnapshot, ofReceived, ofPeers }))("%s", (_, errorOf) => {
   const advice = { space: /Free space|Make room/, inodes: /df -i/, files: /ulimit -n/ }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest"
-import { SyncPace } from "../../../src/node/log/SyncPace.js"
+import { SyncPace } from "../../../src/node/log/SyncPace.ts"
 
 const MB = 1e6
 

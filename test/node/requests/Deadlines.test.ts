@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { Deadlines } from "../../../src/node/requests/Deadlines.js"
-import { defaultLimits } from "../../../src/raft/Limits.js"
-import { follower, leader } from "../../raft/Fixtures.js"
-import * as TestCluster from "../TestCluster.js"
+import { Deadlines } from "../../../src/node/requests/Deadlines.ts"
+import { defaultLimits } from "../../../src/raft/Limits.ts"
+import { follower, leader } from "../../raft/Fixtures.ts"
+import * as TestCluster from "../TestCluster.ts"
 
 type Cluster = Effect.Success<ReturnType<typeof TestCluster.make>>
 

@@ -1,5 +1,5 @@
 import { expect, it } from "@effect/vitest"
-import { ForwardedProposals } from "../../../src/node/requests/ForwardedProposals.js"
+import { ForwardedProposals } from "../../../src/node/requests/ForwardedProposals.ts"
 
 it("a forwarded proposal is taken once", () => {
   const [forwarded, proposal] = [new ForwardedProposals(), Uint8Array.of(1)]

@@ -1,10 +1,10 @@
 /** A write that waits for a dry run is admitted once, and has one deadline. */
 import { describe, expect, it } from "vitest"
-import type { ReadOutcome, WriteOutcome } from "../../../src/node/Node.js"
-import type { Hold } from "../../../src/node/requests/Holds.js"
-import { Sender } from "../../../src/node/requests/Sender.js"
-import type { Parts } from "../../../src/node/requests/Writes.js"
-import { Writes } from "../../../src/node/requests/Writes.js"
+import type { ReadOutcome, WriteOutcome } from "../../../src/node/Node.ts"
+import type { Hold } from "../../../src/node/requests/Holds.ts"
+import { Sender } from "../../../src/node/requests/Sender.ts"
+import type { Parts } from "../../../src/node/requests/Writes.ts"
+import { Writes } from "../../../src/node/requests/Writes.ts"
 
 const TIMEOUT_TICKS = 500
 

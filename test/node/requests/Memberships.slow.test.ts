@@ -4,9 +4,9 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
-import type { MembershipOutcome } from "../../../src/node/Node.js"
-import * as TestCluster from "../TestCluster.js"
-import { elapse, increment, told } from "../TestCluster.js"
+import type { MembershipOutcome } from "../../../src/node/Node.ts"
+import * as TestCluster from "../TestCluster.ts"
+import { elapse, increment, told } from "../TestCluster.ts"
 
 const three = TestCluster.make(["n1", "n2", "n3"], 11)
 

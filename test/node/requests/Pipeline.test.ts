@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import { Pipeline } from "../../../src/node/requests/Pipeline.js"
-import { itHolds } from "../../Properties.js"
+import { Pipeline } from "../../../src/node/requests/Pipeline.ts"
+import { itHolds } from "../../Properties.ts"
 
 interface Request {
   readonly isRead: boolean

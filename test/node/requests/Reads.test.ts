@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { ReadMode, ReadOutcome } from "../../../src/node/Node.js"
-import * as Reads from "../../../src/node/requests/Reads.js"
+import type { ReadMode, ReadOutcome } from "../../../src/node/Node.ts"
+import * as Reads from "../../../src/node/requests/Reads.ts"
 
 const NOW_MILLIS = 1_000
 

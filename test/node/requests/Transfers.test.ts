@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from "@effect/vitest"
-import { Transfers } from "../../../src/node/requests/Transfers.js"
-import { leader } from "../../raft/Fixtures.js"
+import { Transfers } from "../../../src/node/requests/Transfers.ts"
+import { leader } from "../../raft/Fixtures.ts"
 
 describe("without a request, a leader", () => {
   it.each(["drain", "resign"] as const)("starts one transfer when it must %s", (method) => {

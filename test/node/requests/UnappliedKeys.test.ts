@@ -3,13 +3,13 @@ import {
   EXAMINED_ENTRIES,
   REMEMBERED_KEYS,
   UnappliedKeys
-} from "../../../src/node/requests/UnappliedKeys.js"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as Entries from "../../../src/raft/Entry.js"
-import * as EntryIds from "../../../src/raft/EntryId.js"
-import * as Logs from "../../../src/raft/Log.js"
-import type { Footprint } from "../../../src/service/StateMachine.js"
-import * as Proposal from "../../../src/wire/Proposal.js"
+} from "../../../src/node/requests/UnappliedKeys.ts"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import * as Entries from "../../../src/raft/Entry.ts"
+import * as EntryIds from "../../../src/raft/EntryId.ts"
+import * as Logs from "../../../src/raft/Log.ts"
+import type { Footprint } from "../../../src/service/StateMachine.ts"
+import * as Proposal from "../../../src/wire/Proposal.ts"
 
 /** Each command is its own footprint, as JSON. `null` may touch everything. */
 const entriesOf = (term: number, first: number, footprints: ReadonlyArray<Footprint | null>) =>

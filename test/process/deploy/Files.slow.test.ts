@@ -2,13 +2,13 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import { VERSION } from "../../../src/live/Version.js"
-import { cleanUp, freePorts, temporaryFolder } from "../Cluster.js"
-import { eventually } from "../Eventually.js"
-import { MAIN, Program } from "../Program.js"
-import { RespClient } from "../RespClient.js"
-import * as Tool from "../Tool.js"
-import { readDeployFile } from "./Recipes.js"
+import { VERSION } from "../../../src/live/Version.ts"
+import { cleanUp, freePorts, temporaryFolder } from "../Cluster.ts"
+import { eventually } from "../Eventually.ts"
+import { MAIN, Program } from "../Program.ts"
+import { RespClient } from "../RespClient.ts"
+import * as Tool from "../Tool.ts"
+import { readDeployFile } from "./Recipes.ts"
 
 afterEach(cleanUp)
 

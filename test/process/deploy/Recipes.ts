@@ -1,5 +1,5 @@
 /** The commands of the manual, so that tests run them word for word. */
-import { read } from "../../docs/Markdown.js"
+import { read } from "../../docs/Markdown.ts"
 
 const PAGES = ["deployment", "recovery", "upgrades"]
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Outcome, TransferFailure } from "../../../src/raft/Action.js"
-import * as Raft from "../../../src/raft/Raft.js"
+import type { Outcome, TransferFailure } from "../../../src/raft/Action.ts"
+import * as Raft from "../../../src/raft/Raft.ts"
 import {
   accepted,
   actionsOf,
@@ -37,7 +37,7 @@ import {
   unreachable,
   voteRequest,
   voteResponse
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Quorum from "../../../src/raft/election/Quorum.js"
+import * as Quorum from "../../../src/raft/election/Quorum.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -4,10 +4,10 @@
  * up.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Configuration } from "../../../src/raft/Configuration.js"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as Raft from "../../../src/raft/Raft.js"
-import type { State } from "../../../src/raft/State.js"
+import type { Configuration } from "../../../src/raft/Configuration.ts"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import * as Raft from "../../../src/raft/Raft.ts"
+import type { State } from "../../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -30,7 +30,7 @@ import {
   voteRequest,
   voteResponse,
   waiting
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

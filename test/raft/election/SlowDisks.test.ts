@@ -1,7 +1,7 @@
 /** The least election timeout has 10 ticks, and the heartbeat interval 2. */
 import { describe, expect, it } from "@effect/vitest"
-import type { Event } from "../../../src/raft/Event.js"
-import type { State } from "../../../src/raft/State.js"
+import type { Event } from "../../../src/raft/Event.ts"
+import type { State } from "../../../src/raft/State.ts"
 import {
   accepted,
   candidate,
@@ -16,7 +16,7 @@ import {
   run,
   tick,
   voteRequest
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 describe("an election", () => {
   const extension = ({ electionDueAt, electionTimeout, now }: State) =>

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Action } from "../../../src/raft/Action.js"
-import type { Event } from "../../../src/raft/Event.js"
-import type { Message } from "../../../src/raft/Message.js"
-import * as Raft from "../../../src/raft/Raft.js"
-import type { State } from "../../../src/raft/State.js"
-import type { Situation } from "../Fixtures.js"
+import type { Action } from "../../../src/raft/Action.ts"
+import type { Event } from "../../../src/raft/Event.ts"
+import type { Message } from "../../../src/raft/Message.ts"
+import * as Raft from "../../../src/raft/Raft.ts"
+import type { State } from "../../../src/raft/State.ts"
+import type { Situation } from "../Fixtures.ts"
 import {
   actionsOf,
   heartbeat,
@@ -22,7 +22,7 @@ import {
   voteRequest,
   voteResponse,
   waived
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

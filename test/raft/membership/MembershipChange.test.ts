@@ -2,13 +2,13 @@
  * Membership changes (thesis 4). n1 is the leader of n1, n2 and n3 in term 1. m1 and m2 are added.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Action, MembershipRefusal } from "../../../src/raft/Action.js"
-import type { Configuration } from "../../../src/raft/Configuration.js"
-import type { Index } from "../../../src/raft/EntryId.js"
-import type { Event, NodeId } from "../../../src/raft/Event.js"
-import * as Raft from "../../../src/raft/Raft.js"
-import type { State } from "../../../src/raft/State.js"
-import * as States from "../../../src/raft/State.js"
+import type { Action, MembershipRefusal } from "../../../src/raft/Action.ts"
+import type { Configuration } from "../../../src/raft/Configuration.ts"
+import type { Index } from "../../../src/raft/EntryId.ts"
+import type { Event, NodeId } from "../../../src/raft/Event.ts"
+import * as Raft from "../../../src/raft/Raft.ts"
+import type { State } from "../../../src/raft/State.ts"
+import * as States from "../../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -47,7 +47,7 @@ import {
   voteRequest,
   voteResponse,
   waiting
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Event, Ref } from "../../../src/raft/Event.js"
-import * as Raft from "../../../src/raft/Raft.js"
-import * as LeaderLease from "../../../src/raft/reads/LeaderLease.js"
-import * as States from "../../../src/raft/State.js"
+import type { Event, Ref } from "../../../src/raft/Event.ts"
+import * as Raft from "../../../src/raft/Raft.ts"
+import * as LeaderLease from "../../../src/raft/reads/LeaderLease.ts"
+import * as States from "../../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -30,7 +30,7 @@ import {
   transfer,
   voteRequest,
   voteResponse
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -1,9 +1,9 @@
 /** Rounds for reads that go only to the last majority (`Limits.narrowRoundTicks`). */
 import { describe, expect, it } from "@effect/vitest"
-import type { Event } from "../../../src/raft/Event.js"
-import * as HeartbeatRounds from "../../../src/raft/reads/HeartbeatRounds.js"
-import type { Limits, State } from "../../../src/raft/State.js"
-import { defaultLimits } from "../../../src/raft/State.js"
+import type { Event } from "../../../src/raft/Event.ts"
+import * as HeartbeatRounds from "../../../src/raft/reads/HeartbeatRounds.ts"
+import type { Limits, State } from "../../../src/raft/State.ts"
+import { defaultLimits } from "../../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -17,7 +17,7 @@ import {
   run,
   tick,
   transfer
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const after = (state: State, ...events: ReadonlyArray<Event>) => run(state, ...events)[0]
 

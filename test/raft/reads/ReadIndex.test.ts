@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Configuration } from "../../../src/raft/Configuration.js"
-import type { State } from "../../../src/raft/State.js"
+import type { Configuration } from "../../../src/raft/Configuration.ts"
+import type { State } from "../../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -36,7 +36,7 @@ import {
   send,
   sendAll,
   tick
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Entry } from "../../../src/raft/Entry.js"
+import type { Entry } from "../../../src/raft/Entry.ts"
 import {
   accepted,
   actionsOf,
@@ -27,7 +27,7 @@ import {
   send,
   sendAll,
   tick
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

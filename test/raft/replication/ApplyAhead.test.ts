@@ -1,15 +1,15 @@
 /** A node that applies committed entries before its own fsync (`Limits.aheadBytes`). */
 import { describe, expect, it } from "vitest"
-import type { Action } from "../../../src/raft/Action.js"
-import * as Durability from "../../../src/raft/Durability.js"
-import * as DiskStall from "../../../src/raft/election/DiskStall.js"
-import * as Entries from "../../../src/raft/Entry.js"
-import type { Event } from "../../../src/raft/Event.js"
-import { BULK_BYTES } from "../../../src/raft/Limits.js"
-import type { Message } from "../../../src/raft/Message.js"
-import * as ApplyAhead from "../../../src/raft/replication/ApplyAhead.js"
-import type { Limits, State } from "../../../src/raft/State.js"
-import { defaultLimits } from "../../../src/raft/State.js"
+import type { Action } from "../../../src/raft/Action.ts"
+import * as Durability from "../../../src/raft/Durability.ts"
+import * as DiskStall from "../../../src/raft/election/DiskStall.ts"
+import * as Entries from "../../../src/raft/Entry.ts"
+import type { Event } from "../../../src/raft/Event.ts"
+import { BULK_BYTES } from "../../../src/raft/Limits.ts"
+import type { Message } from "../../../src/raft/Message.ts"
+import * as ApplyAhead from "../../../src/raft/replication/ApplyAhead.ts"
+import type { Limits, State } from "../../../src/raft/State.ts"
+import { defaultLimits } from "../../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -34,7 +34,7 @@ import {
   timeoutNow,
   transfer,
   voteRequest
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const ENTRY_BYTES = Entries.sizeBytes(command(1, 1))
 

@@ -1,9 +1,9 @@
 /** The election timeout has 10 ticks, and the bound on postponing 300. */
 import { describe, expect, it } from "@effect/vitest"
-import type { Event } from "../../../src/raft/Event.js"
-import { NEWEST } from "../../../src/raft/FeatureLevel.js"
-import { BULK_BYTES } from "../../../src/raft/Limits.js"
-import type { State } from "../../../src/raft/State.js"
+import type { Event } from "../../../src/raft/Event.ts"
+import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
+import { BULK_BYTES } from "../../../src/raft/Limits.ts"
+import type { State } from "../../../src/raft/State.ts"
 import {
   accepted,
   actionsOf,
@@ -33,7 +33,7 @@ import {
   tick,
   transfer,
   unreachable
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const receipt = receive("n2", heartbeatResponse(1, 0, 1))
 

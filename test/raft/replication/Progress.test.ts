@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Progress from "../../../src/raft/replication/Progress.js"
-import * as DeepFreeze from "../DeepFreeze.js"
+import * as Progress from "../../../src/raft/replication/Progress.ts"
+import * as DeepFreeze from "../DeepFreeze.ts"
 
 const equal = assert.deepStrictEqual
 

@@ -21,7 +21,7 @@ import {
   reply,
   run,
   sendAll
-} from "../Fixtures.js"
+} from "../Fixtures.ts"
 
 const equal = assert.deepStrictEqual
 

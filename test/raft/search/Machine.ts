@@ -4,12 +4,12 @@
  * pass through them. Entries are applied at once; a write is durable when `Persisted` arrives.
  */
 import { hash } from "node:crypto"
-import type { Persist } from "../../../src/raft/Action.js"
-import type { Event, NodeId } from "../../../src/raft/Event.js"
-import * as Raft from "../../../src/raft/Raft.js"
-import type { Config, Recovered, State } from "../../../src/raft/State.js"
-import * as Invariants from "../Invariants.js"
-import { written } from "../Shell.js"
+import type { Persist } from "../../../src/raft/Action.ts"
+import type { Event, NodeId } from "../../../src/raft/Event.ts"
+import * as Raft from "../../../src/raft/Raft.ts"
+import type { Config, Recovered, State } from "../../../src/raft/State.ts"
+import * as Invariants from "../Invariants.ts"
+import { written } from "../Shell.ts"
 
 /** An event on its way to a node. Equal inputs are one object. */
 export interface Input {

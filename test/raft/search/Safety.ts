@@ -1,13 +1,13 @@
 /** What must hold in every state of a searched cluster. */
-import type { Configuration } from "../../../src/raft/Configuration.js"
-import type { Term } from "../../../src/raft/EntryId.js"
-import type { Event, NodeId } from "../../../src/raft/Event.js"
-import * as Raft from "../../../src/raft/Raft.js"
-import * as ReadLease from "../../../src/raft/reads/ReadLease.js"
-import type { State } from "../../../src/raft/State.js"
-import { defined, insist } from "../Insist.js"
-import { isMajority } from "../Oracles.js"
-import type { Machine, Transition } from "./Machine.js"
+import type { Configuration } from "../../../src/raft/Configuration.ts"
+import type { Term } from "../../../src/raft/EntryId.ts"
+import type { Event, NodeId } from "../../../src/raft/Event.ts"
+import * as Raft from "../../../src/raft/Raft.ts"
+import * as ReadLease from "../../../src/raft/reads/ReadLease.ts"
+import type { State } from "../../../src/raft/State.ts"
+import { defined, insist } from "../Insist.ts"
+import { isMajority } from "../Oracles.ts"
+import type { Machine, Transition } from "./Machine.ts"
 
 /** What the checks must remember of a schedule. */
 export interface History {

@@ -1,5 +1,5 @@
 /** The situations that are searched. Without a departure, n1 becomes the leader at tick 10. */
-import type { Event, NodeId } from "../../../src/raft/Event.js"
+import type { Event, NodeId } from "../../../src/raft/Event.ts"
 import {
   change,
   dataArrived,
@@ -9,8 +9,8 @@ import {
   receive,
   refused,
   transfer
-} from "../Fixtures.js"
-import type { Scenario } from "./Search.js"
+} from "../Fixtures.ts"
+import type { Scenario } from "./Search.ts"
 
 const THREE = ["n1", "n2", "n3"]
 

@@ -4,19 +4,19 @@
  * another has reached. Safety.ts checks every step. In the end the faults stop, and the cluster must
  * commit a write, also if any node that it can spare stops for good.
  */
-import * as Configurations from "../../../src/raft/Configuration.js"
-import type { Event, NodeId } from "../../../src/raft/Event.js"
-import * as FeatureLevel from "../../../src/raft/FeatureLevel.js"
-import * as ReadLease from "../../../src/raft/reads/ReadLease.js"
-import * as States from "../../../src/raft/State.js"
-import { turn } from "../../Turn.js"
-import { insist } from "../Insist.js"
-import { isMajority } from "../Oracles.js"
-import type { Input, Machine } from "./Machine.js"
-import { Machines } from "./Machine.js"
-import * as Safety from "./Safety.js"
-import type { World } from "./World.js"
-import * as Worlds from "./World.js"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import type { Event, NodeId } from "../../../src/raft/Event.ts"
+import * as FeatureLevel from "../../../src/raft/FeatureLevel.ts"
+import * as ReadLease from "../../../src/raft/reads/ReadLease.ts"
+import * as States from "../../../src/raft/State.ts"
+import { turn } from "../../Turn.ts"
+import { insist } from "../Insist.ts"
+import { isMajority } from "../Oracles.ts"
+import type { Input, Machine } from "./Machine.ts"
+import { Machines } from "./Machine.ts"
+import * as Safety from "./Safety.ts"
+import type { World } from "./World.ts"
+import * as Worlds from "./World.ts"
 
 export interface Scenario {
   readonly voters: ReadonlyArray<NodeId>

@@ -3,9 +3,9 @@
  * clocks tick, then all messages and writes complete in the order in which they began, and so on.
  * A departure does something else with the next input.
  */
-import type { NodeId } from "../../../src/raft/Event.js"
-import type { Input, Machine, Machines } from "./Machine.js"
-import * as Safety from "./Safety.js"
+import type { NodeId } from "../../../src/raft/Event.ts"
+import type { Input, Machine, Machines } from "./Machine.ts"
+import * as Safety from "./Safety.ts"
 
 /** A fault that lasts. */
 export interface Fault {

@@ -4,10 +4,10 @@
  */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { CATEGORIES } from "../../../src/redis/commands/CommandInfo.js"
-import * as Commands from "../../../src/redis/commands/Commands.js"
-import * as RedisPair from "../conversations/RedisPair.js"
-import * as Guarded from "./Guarded.js"
+import { CATEGORIES } from "../../../src/redis/commands/CommandInfo.ts"
+import * as Commands from "../../../src/redis/commands/Commands.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
+import * as Guarded from "./Guarded.ts"
 
 const USERS: Guarded.Listed = {
   nothing: "on",

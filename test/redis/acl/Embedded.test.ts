@@ -2,10 +2,10 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { open } from "../../../src/promise/Open.js"
-import { freePort } from "../../live/tcp/RawPeer.js"
-import { temporaryFolder } from "../../live/TemporaryFolder.js"
-import { connect, PASSWORD, textOf } from "./Guarded.js"
+import { open } from "../../../src/promise/Open.ts"
+import { freePort } from "../../live/tcp/RawPeer.ts"
+import { temporaryFolder } from "../../live/TemporaryFolder.ts"
+import { connect, PASSWORD, textOf } from "./Guarded.ts"
 
 describe("the option redis.usersFile", () => {
   it.live("restricts Redis clients, and keeps a node with a wrong file from starting", () =>

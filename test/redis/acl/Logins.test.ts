@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
-import { RawClient, request } from "../RawClient.js"
-import { connect, PASSWORD, serve } from "./Guarded.js"
+import { RawClient, request } from "../RawClient.ts"
+import { connect, PASSWORD, serve } from "./Guarded.ts"
 
 it.live("refused logins are logged once for each user, without any secret", () =>
   Effect.gen(function*() {

@@ -1,8 +1,8 @@
 /** What the server adds to scripts: permissions, its limit of work, tracking and receivers. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as EncodedRights from "../../../src/kv/acl/EncodedRights.js"
-import { serve } from "./Guarded.js"
+import * as EncodedRights from "../../../src/kv/acl/EncodedRights.ts"
+import { serve } from "./Guarded.ts"
 
 /** A request whose script has no spaces. */
 const calling = (...words: ReadonlyArray<string>) =>

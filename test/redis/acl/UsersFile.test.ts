@@ -2,11 +2,11 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
-import * as Permissions from "../../../src/kv/acl/Permissions.js"
-import { PATTERNS_LIMIT } from "../../../src/redis/acl/Rules.js"
-import * as UsersFile from "../../../src/redis/acl/UsersFile.js"
-import { temporaryFolder } from "../../live/TemporaryFolder.js"
-import { HASH } from "./Guarded.js"
+import * as Permissions from "../../../src/kv/acl/Permissions.ts"
+import { PATTERNS_LIMIT } from "../../../src/redis/acl/Rules.ts"
+import * as UsersFile from "../../../src/redis/acl/UsersFile.ts"
+import { temporaryFolder } from "../../live/TemporaryFolder.ts"
+import { HASH } from "./Guarded.ts"
 
 const parse = (rules: string) => UsersFile.parse(`# The users.\r\n\r\nann\t${HASH} ${rules}\r\n`)
 

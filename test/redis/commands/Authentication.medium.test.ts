@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as RedisClient from "../../../src/live/RedisClient.js"
-import * as PasswordHash from "../../../src/redis/state/PasswordHash.js"
-import * as Users from "../../../src/redis/state/Users.js"
-import * as Resp from "../../../src/wire/Resp.js"
-import { HOST, serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
+import * as RedisClient from "../../../src/live/RedisClient.ts"
+import * as PasswordHash from "../../../src/redis/state/PasswordHash.ts"
+import * as Users from "../../../src/redis/state/Users.ts"
+import * as Resp from "../../../src/wire/Resp.ts"
+import { HOST, serve } from "../FakeServer.ts"
+import { request } from "../RawClient.ts"
 
 const hashOf = (password: string) => PasswordHash.make(new TextEncoder().encode(password))
 

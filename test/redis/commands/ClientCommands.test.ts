@@ -1,13 +1,13 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { vi } from "vitest"
-import * as Command from "../../../src/contract/Command.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
-import { FakeNode } from "../FakeNode.js"
-import { serve } from "../FakeServer.js"
-import type { RawClient } from "../RawClient.js"
-import { request } from "../RawClient.js"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.ts"
+import { FakeNode } from "../FakeNode.ts"
+import { serve } from "../FakeServer.ts"
+import type { RawClient } from "../RawClient.ts"
+import { request } from "../RawClient.ts"
 
 const addressOf = (client: RawClient) => {
   const { localAddress, localPort } = client.socket

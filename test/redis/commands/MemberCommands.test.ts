@@ -4,10 +4,10 @@
  */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import * as RedisClient from "../../../src/live/RedisClient.js"
-import type { MembershipOutcome } from "../../../src/node/Node.js"
-import * as RedisServer from "../../../src/redis/server/Server.js"
-import { FakeNode } from "../FakeNode.js"
+import * as RedisClient from "../../../src/live/RedisClient.ts"
+import type { MembershipOutcome } from "../../../src/node/Node.ts"
+import * as RedisServer from "../../../src/redis/server/Server.ts"
+import { FakeNode } from "../FakeNode.ts"
 
 const HOST = "127.0.0.1"
 

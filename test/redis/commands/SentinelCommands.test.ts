@@ -1,10 +1,10 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Logger } from "effect"
 import { createHash } from "node:crypto"
-import * as RedisClient from "../../../src/live/RedisClient.js"
-import { FakeNode } from "../FakeNode.js"
-import { HOST, serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
+import * as RedisClient from "../../../src/live/RedisClient.ts"
+import { FakeNode } from "../FakeNode.ts"
+import { HOST, serve } from "../FakeServer.ts"
+import { request } from "../RawClient.ts"
 
 const nameOf = (id: string) => createHash("sha1").update(`00000000000000c1/${id}`).digest("hex")
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Command from "../../../src/contract/Command.js"
-import * as Refusals from "../../../src/redis/server/Refusals.js"
-import * as PasswordHash from "../../../src/redis/state/PasswordHash.js"
-import * as Users from "../../../src/redis/state/Users.js"
-import { serve } from "../FakeServer.js"
-import type { RawClient } from "../RawClient.js"
-import { request } from "../RawClient.js"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Refusals from "../../../src/redis/server/Refusals.ts"
+import * as PasswordHash from "../../../src/redis/state/PasswordHash.ts"
+import * as Users from "../../../src/redis/state/Users.ts"
+import { serve } from "../FakeServer.ts"
+import type { RawClient } from "../RawClient.ts"
+import { request } from "../RawClient.ts"
 
 /** Everything that the client receives from now on, up to and including `end`. */
 const hear = (client: RawClient, end: string): Effect.Effect<string> =>

@@ -1,9 +1,9 @@
 /** The errors of WAITAOF are those of Redis 7.4.7. The installed Redis 7.0 does not have it. */
 import { describe, expect, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
-import { Node } from "../../../src/node/Node.js"
-import { FakeNode } from "../FakeNode.js"
-import { serve } from "../FakeServer.js"
+import { Node } from "../../../src/node/Node.ts"
+import { FakeNode } from "../FakeNode.ts"
+import { serve } from "../FakeServer.ts"
 
 /** The replies of a node to these lines. Without `isSynced`, it has no disk. */
 const repliesTo = (lines: string, isSynced?: (writes: number) => boolean) =>

@@ -1,6 +1,6 @@
 /** Requests about a connection, and those that client libraries send about commands. */
-import type { Family } from "./Grammar.js"
-import { anyKey as key, maybe, options, phrase, some, texts, value } from "./Grammar.js"
+import type { Family } from "./Grammar.ts"
+import { anyKey as key, maybe, options, phrase, some, texts, value } from "./Grammar.ts"
 
 const name = texts("me", "a b", "é", "", "a\n")
 

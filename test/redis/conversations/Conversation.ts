@@ -6,9 +6,9 @@
  * notifications.
  */
 import type * as Net from "node:net"
-import { RawClient, request } from "../RawClient.js"
-import type { Pair, Side } from "./RedisPair.js"
-import * as Reply from "./Reply.js"
+import { RawClient, request } from "../RawClient.ts"
+import type { Pair, Side } from "./RedisPair.ts"
+import * as Reply from "./Reply.ts"
 
 export type Words = ReadonlyArray<string>
 

@@ -4,13 +4,13 @@
  * each. A new command is compared with Redis as soon as it is in the command table.
  */
 import * as fc from "fast-check"
-import type { DataCommand } from "../../../src/kv/commands/DataCommand.js"
-import type { Argument } from "../../../src/kv/commands/Syntax.js"
-import * as Syntax from "../../../src/kv/commands/Syntax.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as Expiry from "./ExpiryTimes.js"
-import * as GeoWords from "./GeoWords.js"
-import type { Family, Phrase, Vocabulary } from "./Grammar.js"
+import type { DataCommand } from "../../../src/kv/commands/DataCommand.ts"
+import type { Argument } from "../../../src/kv/commands/Syntax.ts"
+import * as Syntax from "../../../src/kv/commands/Syntax.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import * as Expiry from "./ExpiryTimes.ts"
+import * as GeoWords from "./GeoWords.ts"
+import type { Family, Phrase, Vocabulary } from "./Grammar.ts"
 import {
   anyKey,
   field,
@@ -29,16 +29,16 @@ import {
   texts,
   value,
   written
-} from "./Grammar.js"
-import * as HyperLogLogWords from "./HyperLogLogWords.js"
-import * as ListWords from "./ListWords.js"
-import { COMPARED_VERSION } from "./RedisPair.js"
-import * as RestoreWords from "./RestoreWords.js"
-import * as ScriptWords from "./ScriptWords.js"
-import * as SetWords from "./SetWords.js"
-import * as SortedSetWords from "./SortedSetWords.js"
-import * as SortWords from "./SortWords.js"
-import * as StreamWords from "./StreamWords.js"
+} from "./Grammar.ts"
+import * as HyperLogLogWords from "./HyperLogLogWords.ts"
+import * as ListWords from "./ListWords.ts"
+import { COMPARED_VERSION } from "./RedisPair.ts"
+import * as RestoreWords from "./RestoreWords.ts"
+import * as ScriptWords from "./ScriptWords.ts"
+import * as SetWords from "./SetWords.ts"
+import * as SortedSetWords from "./SortedSetWords.ts"
+import * as SortWords from "./SortWords.ts"
+import * as StreamWords from "./StreamWords.ts"
 
 /** The groups that have a file of their own. It takes precedence over the tables below. */
 export const vocabularies: ReadonlyArray<Vocabulary> = [

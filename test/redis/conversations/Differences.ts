@@ -3,10 +3,10 @@
  * All other replies are compared byte for byte. `witness` is a conversation that shows the
  * difference. It is absent if the difference depends on chance or on the clock.
  */
-import type { Heard, Turn, Words } from "./Conversation.js"
-import { isFromStart, nameOf } from "./Conversation.js"
-import { FIRST_MOMENT_SECONDS } from "./ExpiryTimes.js"
-import * as Reply from "./Reply.js"
+import type { Heard, Turn, Words } from "./Conversation.ts"
+import { isFromStart, nameOf } from "./Conversation.ts"
+import { FIRST_MOMENT_SECONDS } from "./ExpiryTimes.ts"
+import * as Reply from "./Reply.ts"
 
 export interface Difference {
   /** Names of commands in lower case; of subcommands as in "object|idletime". */

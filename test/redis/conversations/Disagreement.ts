@@ -2,10 +2,10 @@
  * Describes a conversation on which the two servers disagree: the requests as lines for redis-cli,
  * up to the first one with different replies, and these two replies.
  */
-import type { Conversation, Heard, Words } from "./Conversation.js"
-import * as Conversations from "./Conversation.js"
-import * as Differences from "./Differences.js"
-import type { Pair } from "./RedisPair.js"
+import type { Conversation, Heard, Words } from "./Conversation.ts"
+import * as Conversations from "./Conversation.ts"
+import * as Differences from "./Differences.ts"
+import type { Pair } from "./RedisPair.ts"
 
 /** The longest part of a reply that is shown. */
 const SHOWN_CHARACTERS = 500

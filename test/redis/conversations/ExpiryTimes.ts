@@ -3,7 +3,7 @@
  * no reply depends on the time of its request.
  */
 import * as fc from "fast-check"
-import { texts } from "./Grammar.js"
+import { texts } from "./Grammar.ts"
 
 const DAY_SECONDS = 86_400
 

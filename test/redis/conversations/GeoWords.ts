@@ -1,7 +1,7 @@
 /** The keys and arguments of random requests for geo commands. */
 import * as fc from "fast-check"
-import type { Phrase, Vocabulary } from "./Grammar.js"
-import { anyKey, float, maybe, options, phrase, some, texts } from "./Grammar.js"
+import type { Phrase, Vocabulary } from "./Grammar.ts"
+import { anyKey, float, maybe, options, phrase, some, texts } from "./Grammar.ts"
 
 type Text = fc.Arbitrary<string>
 

@@ -4,8 +4,8 @@
  * valid form. `spoilt` makes some requests of any command invalid.
  */
 import * as fc from "fast-check"
-import type { Group } from "../../../src/kv/commands/Description.js"
-import type { Words } from "./Conversation.js"
+import type { Group } from "../../../src/kv/commands/Description.ts"
+import type { Words } from "./Conversation.ts"
 
 export type Phrase = fc.Arbitrary<Words>
 

@@ -1,7 +1,7 @@
 /** The keys and arguments of random requests for HyperLogLogs. */
 import * as fc from "fast-check"
-import type { Vocabulary } from "./Grammar.js"
-import { anyKey, phrase, some, texts, value } from "./Grammar.js"
+import type { Vocabulary } from "./Grammar.ts"
+import { anyKey, phrase, some, texts, value } from "./Grammar.ts"
 
 /** No other group uses these, because PFCOUNT changes the string in Redis, and not here. */
 const ownKey = texts("p", "q", "r")

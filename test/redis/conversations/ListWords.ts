@@ -1,7 +1,7 @@
 /** The keys and arguments of random requests for lists. */
 import * as fc from "fast-check"
-import type { Vocabulary } from "./Grammar.js"
-import { integer, listKey, offset, phrase, some, texts, value } from "./Grammar.js"
+import type { Vocabulary } from "./Grammar.ts"
+import { integer, listKey, offset, phrase, some, texts, value } from "./Grammar.ts"
 
 /** Mostly one of a few, so that searches find several. */
 const element = fc.oneof(

@@ -2,8 +2,8 @@
  * Requests that publish, or ask about subscribers. RedisSubscriptions.medium.test.ts compares those
  * that subscribe, because they have one reply for each name, or push messages.
  */
-import type { Family } from "./Grammar.js"
-import { maybe, pattern, phrase, some, texts } from "./Grammar.js"
+import type { Family } from "./Grammar.ts"
+import { maybe, pattern, phrase, some, texts } from "./Grammar.ts"
 
 const channel = texts("a", "news", "", "\u0000\u00ff\r\n")
 

@@ -3,15 +3,15 @@
  * transactions that the other client may interrupt.
  */
 import * as fc from "fast-check"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import { fits } from "../../../src/contract/Words.js"
-import type { Group } from "../../../src/kv/commands/Description.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import * as Connection from "./ConnectionCommands.js"
-import type { Conversation, Turn, Words } from "./Conversation.js"
-import * as Data from "./DataCommands.js"
-import * as Expiry from "./ExpiryTimes.js"
-import type { Family, Has, Phrase } from "./Grammar.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import { fits } from "../../../src/contract/Words.ts"
+import type { Group } from "../../../src/kv/commands/Description.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import * as Connection from "./ConnectionCommands.ts"
+import type { Conversation, Turn, Words } from "./Conversation.ts"
+import * as Data from "./DataCommands.ts"
+import * as Expiry from "./ExpiryTimes.ts"
+import type { Family, Has, Phrase } from "./Grammar.ts"
 import {
   anyKey,
   field,
@@ -23,10 +23,10 @@ import {
   spoilt,
   stringKey,
   value
-} from "./Grammar.js"
-import * as Publish from "./PublishCommands.js"
-import * as Server from "./ServerCommands.js"
-import * as Transaction from "./TransactionCommands.js"
+} from "./Grammar.ts"
+import * as Publish from "./PublishCommands.ts"
+import * as Server from "./ServerCommands.ts"
+import * as Transaction from "./TransactionCommands.ts"
 
 /** The most turns or whole transactions in one conversation. */
 const SCENES_LIMIT = 12

@@ -1,10 +1,10 @@
 /** The arguments of RESTORE. Its payloads are in encodings that Redis 7.0 reads. */
 import * as fc from "fast-check"
-import { Container, Type } from "../../../src/kv/rdb/Format.js"
-import type { Piece } from "../../kv/rdb/Handmade.js"
-import { listpack, long, payloadOf, textOf } from "../../kv/rdb/Handmade.js"
-import * as Expiry from "./ExpiryTimes.js"
-import { texts } from "./Grammar.js"
+import { Container, Type } from "../../../src/kv/rdb/Format.ts"
+import type { Piece } from "../../kv/rdb/Handmade.ts"
+import { listpack, long, payloadOf, textOf } from "../../kv/rdb/Handmade.ts"
+import * as Expiry from "./ExpiryTimes.ts"
+import { texts } from "./Grammar.ts"
 
 const id = (millis: number): Uint8Array => new Uint8Array(16).with(7, millis)
 

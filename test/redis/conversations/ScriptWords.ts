@@ -3,13 +3,13 @@
  * converted. The language and its libraries have a comparison of their own.
  */
 import * as fc from "fast-check"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import { sha1 } from "../../../src/base/bytes/Sha1.js"
-import { finish } from "../../../src/base/Steps.js"
-import * as LibraryPayload from "../../../src/kv/scripts/LibraryPayload.js"
-import { coroutineExamples, PRELUDE } from "../../kv/lua/Examples.js"
-import type { Vocabulary } from "./Grammar.js"
-import { anyKey, phrase, shortValue, texts } from "./Grammar.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import { sha1 } from "../../../src/base/bytes/Sha1.ts"
+import { finish } from "../../../src/base/Steps.ts"
+import * as LibraryPayload from "../../../src/kv/scripts/LibraryPayload.ts"
+import { coroutineExamples, PRELUDE } from "../../kv/lua/Examples.ts"
+import type { Vocabulary } from "./Grammar.ts"
+import { anyKey, phrase, shortValue, texts } from "./Grammar.ts"
 
 /** Few, so that EVALSHA often finds one. */
 const FREQUENT = [

@@ -1,7 +1,7 @@
 /** Requests about the server: its users, its settings, and what tools send. */
 import * as fc from "fast-check"
-import type { Family } from "./Grammar.js"
-import { anyKey as key, maybe, options, phrase, some, texts, value } from "./Grammar.js"
+import type { Family } from "./Grammar.ts"
+import { anyKey as key, maybe, options, phrase, some, texts, value } from "./Grammar.ts"
 
 const user = texts("default", "Default", "nobody", "")
 

@@ -1,7 +1,7 @@
 /** The keys and arguments of random requests for sets. */
 import * as fc from "fast-check"
-import type { Vocabulary } from "./Grammar.js"
-import { field, MAX, maybe, MIN, phrase, setKey, some, texts } from "./Grammar.js"
+import type { Vocabulary } from "./Grammar.ts"
+import { field, MAX, maybe, MIN, phrase, setKey, some, texts } from "./Grammar.ts"
 
 const member = fc.oneof(
   { arbitrary: field, weight: 3 },

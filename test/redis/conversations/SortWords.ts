@@ -3,8 +3,8 @@
  * set, and that of equal texts of BY, unless a whole list is sorted.
  */
 import * as fc from "fast-check"
-import type { Phrase, Vocabulary } from "./Grammar.js"
-import { anyKey, float, integer, listKey, options, phrase, some, texts } from "./Grammar.js"
+import type { Phrase, Vocabulary } from "./Grammar.ts"
+import { anyKey, float, integer, listKey, options, phrase, some, texts } from "./Grammar.ts"
 
 /** Each has a key or a field in the patterns below: "a", "h", "w:1". */
 const element = texts("1", "2", "10", "-3", "1.5", "", "a", "b", "h", "i", "1", "2", "10")

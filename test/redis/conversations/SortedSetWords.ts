@@ -1,6 +1,6 @@
 /** The keys and arguments of random requests for sorted sets. */
 import * as fc from "fast-check"
-import type { Phrase, Vocabulary } from "./Grammar.js"
+import type { Phrase, Vocabulary } from "./Grammar.ts"
 import {
   float,
   maybe,
@@ -11,7 +11,7 @@ import {
   some,
   sortedSetKey,
   texts
-} from "./Grammar.js"
+} from "./Grammar.ts"
 
 type Text = fc.Arbitrary<string>
 

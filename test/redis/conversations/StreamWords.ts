@@ -3,7 +3,7 @@
  * each server, and no idle time is short enough to pass during a conversation.
  */
 import * as fc from "fast-check"
-import type { Phrase, Vocabulary } from "./Grammar.js"
+import type { Phrase, Vocabulary } from "./Grammar.ts"
 import {
   field,
   MAX,
@@ -14,7 +14,7 @@ import {
   some,
   streamKey,
   texts
-} from "./Grammar.js"
+} from "./Grammar.ts"
 
 const PART_MAX = "18446744073709551615"
 const LAST_ID = `${PART_MAX}-${PART_MAX}`

@@ -1,6 +1,6 @@
 /** The commands that control transactions. The queued commands come from the other families. */
-import type { Family } from "./Grammar.js"
-import { anyKey as key, phrase, some } from "./Grammar.js"
+import type { Family } from "./Grammar.ts"
+import { anyKey as key, phrase, some } from "./Grammar.ts"
 
 export const commands: Family = () => ({
   multi: phrase("MULTI"),

@@ -2,8 +2,8 @@ import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { execFileSync } from "node:child_process"
 import { join } from "node:path"
-import { CODES_LIMIT, CommandStats } from "../../../src/redis/metrics/CommandStats.js"
-import * as FakeServer from "../FakeServer.js"
+import { CODES_LIMIT, CommandStats } from "../../../src/redis/metrics/CommandStats.ts"
+import * as FakeServer from "../FakeServer.ts"
 
 /** Sends the requests, and returns the lines of the sections of INFO. */
 const infoAfter = (requests: ReadonlyArray<string>, ...sections: ReadonlyArray<string>) =>

@@ -2,14 +2,14 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import * as Waiters from "../../../src/access/waiters/Waiters.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as Closing from "../../../src/redis/server/Closing.js"
-import * as RedisServer from "../../../src/redis/server/Server.js"
-import { WAITED_KEYS_LIMIT } from "../../../src/service/RequestRules.js"
-import type { FakeNode } from "../FakeNode.js"
-import { serve } from "../FakeServer.js"
-import { RawClient, request } from "../RawClient.js"
+import * as Waiters from "../../../src/access/waiters/Waiters.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Closing from "../../../src/redis/server/Closing.ts"
+import * as RedisServer from "../../../src/redis/server/Server.ts"
+import { WAITED_KEYS_LIMIT } from "../../../src/service/RequestRules.ts"
+import type { FakeNode } from "../FakeNode.ts"
+import { serve } from "../FakeServer.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 const requests = (...lines: ReadonlyArray<string>): string =>
   lines.map((line) => request(...line.split(" "))).join("")

@@ -7,7 +7,7 @@ import { Effect } from "effect"
 import { Keyv } from "keyv"
 import { createStorage } from "unstorage"
 import redisDriver from "unstorage/drivers/redis"
-import { serve } from "../FakeServer.js"
+import { serve } from "../FakeServer.ts"
 
 describe("keyv", () => {
   it.live("keeps values of several namespaces, some with a TTL", () =>

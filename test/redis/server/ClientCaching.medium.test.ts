@@ -5,8 +5,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as fc from "fast-check"
-import { CachingClient } from "../CachingClient.js"
-import { serve } from "../FakeServer.js"
+import { CachingClient } from "../CachingClient.ts"
+import { serve } from "../FakeServer.ts"
 
 /** The options of CLIENT TRACKING ON. */
 const MODES: ReadonlyArray<ReadonlyArray<string>> = [

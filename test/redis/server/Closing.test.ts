@@ -2,13 +2,13 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import * as Command from "../../../src/contract/Command.js"
-import * as Closing from "../../../src/redis/server/Closing.js"
-import { QUIET_POLLS } from "../../../src/redis/server/PipelineEnd.js"
-import { UNANSWERED_LIMIT } from "../../../src/redis/server/UnansweredRequests.js"
-import { FakeNode } from "../FakeNode.js"
-import { HOST, serveOnTestClock } from "../FakeServer.js"
-import { RawClient, request } from "../RawClient.js"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Closing from "../../../src/redis/server/Closing.ts"
+import { QUIET_POLLS } from "../../../src/redis/server/PipelineEnd.ts"
+import { UNANSWERED_LIMIT } from "../../../src/redis/server/UnansweredRequests.ts"
+import { FakeNode } from "../FakeNode.ts"
+import { HOST, serveOnTestClock } from "../FakeServer.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 const INCR = request("INCR", "n")
 

@@ -8,10 +8,10 @@ import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 import { Redis } from "ioredis"
 import { setTimeout } from "node:timers/promises"
 import { createClient } from "redis"
-import * as RaftCache from "../../../src/cache/RaftCache.js"
-import * as RedisServer from "../../../src/redis/server/Server.js"
-import * as RawPeer from "../../live/tcp/RawPeer.js"
-import { temporaryFolder } from "../../live/TemporaryFolder.js"
+import * as RaftCache from "../../../src/cache/RaftCache.ts"
+import * as RedisServer from "../../../src/redis/server/Server.ts"
+import * as RawPeer from "../../live/tcp/RawPeer.ts"
+import { temporaryFolder } from "../../live/TemporaryFolder.ts"
 
 interface Node {
   readonly port: number

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { WORDS_AT_ONCE } from "../../../src/base/Steps.js"
-import { serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
+import { WORDS_AT_ONCE } from "../../../src/base/Steps.ts"
+import { serve } from "../FakeServer.ts"
+import { request } from "../RawClient.ts"
 
 const lines = (...requests: ReadonlyArray<string>): string =>
   requests.map((line) => request(...line.split(" "))).join("")

@@ -1,9 +1,9 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { vi } from "vitest"
-import type { Observer } from "../../../src/kv/store/Events.js"
-import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
-import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.js"
-import { TimeSlices } from "../../../src/redis/server/TimeSlices.js"
+import type { Observer } from "../../../src/kv/store/Events.ts"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.ts"
+import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.ts"
+import { TimeSlices } from "../../../src/redis/server/TimeSlices.ts"
 
 /** A clock that advances by a millisecond each time it is read. */
 const slowClock = () => {

@@ -2,11 +2,11 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
-import { ELECTION_MILLIS, GATE_MILLIS, MOVE_MILLIS } from "../../../src/redis/server/Handover.js"
-import { FakeNode } from "../FakeNode.js"
-import { HOST, serveOnTestClock } from "../FakeServer.js"
-import { RawClient } from "../RawClient.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.ts"
+import { ELECTION_MILLIS, GATE_MILLIS, MOVE_MILLIS } from "../../../src/redis/server/Handover.ts"
+import { FakeNode } from "../FakeNode.ts"
+import { HOST, serveOnTestClock } from "../FakeServer.ts"
+import { RawClient } from "../RawClient.ts"
 
 const GO_REDIS = "CLIENT SETINFO LIB-NAME go-redis(,go1.24)"
 

@@ -1,16 +1,16 @@
 /** When a write that seems to change nothing is held, answered, or logged after all. */
 import { Effect } from "effect"
 import { describe, expect, it } from "vitest"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Command from "../../../src/contract/Command.js"
-import type { Before } from "../../../src/node/Node.js"
-import { Node } from "../../../src/node/Node.js"
-import { Sender } from "../../../src/node/requests/Sender.js"
-import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.js"
-import type { Write } from "../../../src/redis/server/HeldWrites.js"
-import { HeldWrites, Line, PATIENCE_MILLIS } from "../../../src/redis/server/HeldWrites.js"
-import type { Call } from "../FakeNode.js"
-import { FakeNode } from "../FakeNode.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import type { Before } from "../../../src/node/Node.ts"
+import { Node } from "../../../src/node/Node.ts"
+import { Sender } from "../../../src/node/requests/Sender.ts"
+import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.ts"
+import type { Write } from "../../../src/redis/server/HeldWrites.ts"
+import { HeldWrites, Line, PATIENCE_MILLIS } from "../../../src/redis/server/HeldWrites.ts"
+import type { Call } from "../FakeNode.ts"
+import { FakeNode } from "../FakeNode.ts"
 
 const encode = (line: string) => Command.encodeCall(Command.words(...line.split(" ")))
 

@@ -6,9 +6,9 @@
 import { afterAll, beforeAll, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import type * as Net from "node:net"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import * as RedisPair from "../conversations/RedisPair.js"
-import { RawClient, request } from "../RawClient.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 type Words = ReadonlyArray<string>
 

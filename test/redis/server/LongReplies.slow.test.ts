@@ -1,10 +1,10 @@
 /** Replies that take long: what the client receives, and how other clients are served meanwhile. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
-import * as Command from "../../../src/contract/Command.js"
-import * as RedisServer from "../../../src/redis/server/Server.js"
-import { FakeNode } from "../FakeNode.js"
-import { RawClient, request } from "../RawClient.js"
+import * as Command from "../../../src/contract/Command.ts"
+import * as RedisServer from "../../../src/redis/server/Server.ts"
+import { FakeNode } from "../FakeNode.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 const HOST = "127.0.0.1"
 

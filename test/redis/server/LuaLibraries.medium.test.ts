@@ -6,10 +6,10 @@
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import * as fc from "fast-check"
-import { calls, programOf } from "../../kv/lua/library/LibraryCalls.js"
-import { IS_LONG } from "../../Long.js"
-import * as Conversations from "../conversations/Conversation.js"
-import * as RedisPair from "../conversations/RedisPair.js"
+import { calls, programOf } from "../../kv/lua/library/LibraryCalls.ts"
+import { IS_LONG } from "../../Long.ts"
+import * as Conversations from "../conversations/Conversation.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
 
 const CALLS = Number(process.env["RAFTCACHE_REDIS_CONVERSATIONS"] ?? (IS_LONG ? 5_000 : 100))
 const SEED = Number(process.env["RAFTCACHE_REDIS_SEED"] ?? 1)

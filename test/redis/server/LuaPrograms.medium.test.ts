@@ -5,12 +5,12 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import { examples, PRELUDE } from "../../kv/lua/Examples.js"
-import { damaged, randomProgram } from "../../kv/lua/RandomProgram.js"
-import { runs } from "../../Long.js"
-import * as Conversations from "../conversations/Conversation.js"
-import * as RedisPair from "../conversations/RedisPair.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import { examples, PRELUDE } from "../../kv/lua/Examples.ts"
+import { damaged, randomProgram } from "../../kv/lua/RandomProgram.ts"
+import { runs } from "../../Long.ts"
+import * as Conversations from "../conversations/Conversation.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
 
 const PROGRAMS = Number(process.env["RAFTCACHE_REDIS_CONVERSATIONS"] ?? runs(200))
 const SEED = Number(process.env["RAFTCACHE_REDIS_SEED"] ?? 1)

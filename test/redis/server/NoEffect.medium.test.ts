@@ -5,12 +5,12 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Record } from "effect"
 import { TestClock } from "effect/testing"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as Key from "../../../src/contract/Key.js"
-import * as TestCluster from "../../node/TestCluster.js"
-import { elapse, told, until } from "../../node/TestCluster.js"
-import { serve } from "../ClusterServer.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Key from "../../../src/contract/Key.ts"
+import * as TestCluster from "../../node/TestCluster.ts"
+import { elapse, told, until } from "../../node/TestCluster.ts"
+import { serve } from "../ClusterServer.ts"
 
 /** Each changes the key with its name. The second command, if any, fills that key beforehand. */
 const WRITES: Record<string, readonly [request: string, setup?: string]> = {

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as OpenFiles from "../../../src/redis/server/OpenFiles.js"
+import * as OpenFiles from "../../../src/redis/server/OpenFiles.ts"
 
 describe("the limit on clients", () => {
   it.each([

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { WORDS_AT_ONCE } from "../../../src/base/Steps.js"
-import * as KeySlot from "../../../src/redis/state/KeySlot.js"
-import { serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
+import { WORDS_AT_ONCE } from "../../../src/base/Steps.ts"
+import * as KeySlot from "../../../src/redis/state/KeySlot.ts"
+import { serve } from "../FakeServer.ts"
+import { request } from "../RawClient.ts"
 
 const TTL_MILLIS = 100
 

@@ -4,11 +4,11 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import { runs } from "../../Long.js"
-import { Dice } from "../../raft/Dice.js"
-import type { Words } from "../conversations/Conversation.js"
-import { alone, withBoth } from "../conversations/Conversation.js"
-import * as RedisPair from "../conversations/RedisPair.js"
+import { runs } from "../../Long.ts"
+import { Dice } from "../../raft/Dice.ts"
+import type { Words } from "../conversations/Conversation.ts"
+import { alone, withBoth } from "../conversations/Conversation.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
 
 const ROUNDS = Number(process.env["RAFTCACHE_REDIS_ROUNDS"] ?? runs(4))
 

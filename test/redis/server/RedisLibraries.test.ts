@@ -7,8 +7,8 @@ import { Redis } from "ioredis"
 import { Redis as Redis6 } from "ioredis-6"
 import { createClient } from "redis"
 import { createClient as createClient6 } from "redis-6"
-import * as Commands from "../../../src/redis/commands/Commands.js"
-import { serve } from "../FakeServer.js"
+import * as Commands from "../../../src/redis/commands/Commands.ts"
+import { serve } from "../FakeServer.ts"
 
 /** The library by version. The tests use only what all versions have. */
 const nodeRedis = [

@@ -5,14 +5,14 @@
  */
 import { afterAll, assert, beforeAll, beforeEach, describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import * as Size from "../../../src/kv/values/Size.js"
-import * as Guarded from "../acl/Guarded.js"
-import type { Words } from "../conversations/Conversation.js"
-import * as Conversations from "../conversations/Conversation.js"
-import * as RedisPair from "../conversations/RedisPair.js"
-import { FakeNode } from "../FakeNode.js"
-import { serve } from "../FakeServer.js"
-import { RawClient, request } from "../RawClient.js"
+import * as Size from "../../../src/kv/values/Size.ts"
+import * as Guarded from "../acl/Guarded.ts"
+import type { Words } from "../conversations/Conversation.ts"
+import * as Conversations from "../conversations/Conversation.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
+import { FakeNode } from "../FakeNode.ts"
+import { serve } from "../FakeServer.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 const lines = (all: string): ReadonlyArray<string> => all.split("; ")
 

@@ -4,11 +4,11 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import * as Commands from "../../../src/redis/commands/Commands.js"
-import * as Unsupported from "../../../src/redis/commands/Unsupported.js"
-import * as Conversations from "../conversations/Conversation.js"
-import * as RedisPair from "../conversations/RedisPair.js"
-import type { Reply } from "../conversations/Reply.js"
+import * as Commands from "../../../src/redis/commands/Commands.ts"
+import * as Unsupported from "../../../src/redis/commands/Unsupported.ts"
+import * as Conversations from "../conversations/Conversation.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
+import type { Reply } from "../conversations/Reply.ts"
 
 const commands = Commands.all.flatMap((one) => [one, ...(one.subcommands ?? [])])
 const names = commands.map(({ name }) => name)

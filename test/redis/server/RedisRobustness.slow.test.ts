@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { serve } from "../FakeServer.js"
-import { RawClient, request } from "../RawClient.js"
+import { serve } from "../FakeServer.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 const MEBIBYTE = 1024 * 1024
 

@@ -4,8 +4,8 @@
  */
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import * as Conversations from "../conversations/Conversation.js"
-import * as RedisPair from "../conversations/RedisPair.js"
+import * as Conversations from "../conversations/Conversation.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
 
 const FIELDS = [
   "keyspace_hits",

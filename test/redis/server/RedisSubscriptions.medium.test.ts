@@ -6,9 +6,9 @@ import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import * as fc from "fast-check"
 import type * as Net from "node:net"
-import { ID_OR_VERSION } from "../conversations/Differences.js"
-import * as RedisPair from "../conversations/RedisPair.js"
-import { RawClient, request } from "../RawClient.js"
+import { ID_OR_VERSION } from "../conversations/Differences.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 const CONVERSATIONS = Number(process.env["RAFTCACHE_REDIS_CONVERSATIONS"] ?? 100)
 const SEED = Number(process.env["RAFTCACHE_REDIS_SEED"] ?? 1)

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { PREFIXES_LIMIT } from "../../../src/redis/commands/TrackingCommands.js"
-import { READ_AT_ONCE_LIMIT } from "../../../src/redis/state/Tracking.js"
-import { serve } from "../FakeServer.js"
-import type { RawClient } from "../RawClient.js"
-import { request } from "../RawClient.js"
+import { PREFIXES_LIMIT } from "../../../src/redis/commands/TrackingCommands.ts"
+import { READ_AT_ONCE_LIMIT } from "../../../src/redis/state/Tracking.ts"
+import { serve } from "../FakeServer.ts"
+import type { RawClient } from "../RawClient.ts"
+import { request } from "../RawClient.ts"
 
 /** The text that marks the end of what a client receives for its requests. */
 const SYNC = "sync"

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { sha1 } from "../../../src/base/bytes/Sha1.js"
-import { serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
+import { sha1 } from "../../../src/base/bytes/Sha1.ts"
+import { serve } from "../FakeServer.ts"
+import { request } from "../RawClient.ts"
 
 const SCRIPT = "return(redis.call('get','price'))"
 const LIBRARY = "#!lua name=shop\nredis.register_function{function_name='price', " +

@@ -1,7 +1,7 @@
 /** The options of the Redis server, as a program without types may write them. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { serve } from "../FakeServer.js"
+import { serve } from "../FakeServer.ts"
 
 describe("the options of the Redis server", () => {
   it.effect("may be spelt like those of a node", () =>

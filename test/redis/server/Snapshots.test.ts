@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { serve } from "../FakeServer.js"
-import type { RawClient } from "../RawClient.js"
-import { request } from "../RawClient.js"
+import { serve } from "../FakeServer.ts"
+import type { RawClient } from "../RawClient.ts"
+import { request } from "../RawClient.ts"
 
 const exchange = (client: RawClient, requests: string, end: string) =>
   Effect.promise(() => {

@@ -6,14 +6,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as fc from "fast-check"
-import { runs } from "../../Long.js"
-import { counterexampleOf } from "../../Properties.js"
-import type { Conversation } from "../conversations/Conversation.js"
-import * as Conversations from "../conversations/Conversation.js"
-import * as Differences from "../conversations/Differences.js"
-import * as Disagreement from "../conversations/Disagreement.js"
-import { maybe, options, phrase, some, texts } from "../conversations/Grammar.js"
-import * as RedisPair from "../conversations/RedisPair.js"
+import { runs } from "../../Long.ts"
+import { counterexampleOf } from "../../Properties.ts"
+import type { Conversation } from "../conversations/Conversation.ts"
+import * as Conversations from "../conversations/Conversation.ts"
+import * as Differences from "../conversations/Differences.ts"
+import * as Disagreement from "../conversations/Disagreement.ts"
+import { maybe, options, phrase, some, texts } from "../conversations/Grammar.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
 
 const CONVERSATIONS = Number(process.env["RAFTCACHE_REDIS_CONVERSATIONS"] ?? runs(20))
 

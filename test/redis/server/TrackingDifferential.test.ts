@@ -5,10 +5,10 @@
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import type * as Net from "node:net"
-import { ID_OR_VERSION } from "../conversations/Differences.js"
-import * as RedisPair from "../conversations/RedisPair.js"
-import * as Reply from "../conversations/Reply.js"
-import { RawClient, request } from "../RawClient.js"
+import { ID_OR_VERSION } from "../conversations/Differences.ts"
+import * as RedisPair from "../conversations/RedisPair.ts"
+import * as Reply from "../conversations/Reply.ts"
+import { RawClient, request } from "../RawClient.ts"
 
 type Words = ReadonlyArray<string>
 

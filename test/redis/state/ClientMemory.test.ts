@@ -1,11 +1,11 @@
 import { assert, describe, it } from "vitest"
-import * as MemoryShares from "../../../src/base/MemoryShares.js"
+import * as MemoryShares from "../../../src/base/MemoryShares.ts"
 import {
   ClientMemory,
   CONNECTION_BYTES,
   CROWDED,
   SHORT
-} from "../../../src/redis/state/ClientMemory.js"
+} from "../../../src/redis/state/ClientMemory.ts"
 
 const MIB = 1024 * 1024
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as KeySlot from "../../../src/redis/state/KeySlot.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as KeySlot from "../../../src/redis/state/KeySlot.ts"
 
 const slotOf = (key: string) => KeySlot.of(Latin1.encode(key))
 

@@ -1,8 +1,8 @@
 /** MONITOR shows the requests of a node's clients. */
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { serve } from "../FakeServer.js"
-import { request } from "../RawClient.js"
+import { serve } from "../FakeServer.ts"
+import { request } from "../RawClient.ts"
 
 const monitored = Effect.gen(function*() {
   const server = yield* serve()

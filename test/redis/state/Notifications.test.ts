@@ -1,9 +1,9 @@
 import { describe, expect, it } from "@effect/vitest"
-import type * as Key from "../../../src/contract/Key.js"
-import type { Class } from "../../../src/kv/store/Events.js"
-import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
-import * as Notifications from "../../../src/redis/state/Notifications.js"
-import { Subscriptions } from "../../../src/redis/state/Subscriptions.js"
+import type * as Key from "../../../src/contract/Key.ts"
+import type { Class } from "../../../src/kv/store/Events.ts"
+import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.ts"
+import * as Notifications from "../../../src/redis/state/Notifications.ts"
+import { Subscriptions } from "../../../src/redis/state/Subscriptions.ts"
 
 const notifications = (letters?: string) => {
   const published: Array<string> = []

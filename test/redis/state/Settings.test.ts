@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
-import * as Command from "../../../src/contract/Command.js"
-import * as Settings from "../../../src/redis/state/Settings.js"
+import * as Command from "../../../src/contract/Command.ts"
+import * as Settings from "../../../src/redis/state/Settings.ts"
 
 const make = () => {
   const values = { size: 5, mood: "glad" as "glad" | "sad" }

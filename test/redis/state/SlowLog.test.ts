@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
-import * as EventLoopLive from "../../../src/live/EventLoopLive.js"
-import * as Reply from "../conversations/Reply.js"
-import { serve } from "../FakeServer.js"
-import type { RawClient } from "../RawClient.js"
-import { request } from "../RawClient.js"
+import * as EventLoopLive from "../../../src/live/EventLoopLive.ts"
+import * as Reply from "../conversations/Reply.ts"
+import { serve } from "../FakeServer.ts"
+import type { RawClient } from "../RawClient.ts"
+import { request } from "../RawClient.ts"
 
 /** Sends the request and returns the reply. */
 const ask = (client: RawClient, ...words: ReadonlyArray<string>) =>

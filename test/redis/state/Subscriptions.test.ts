@@ -1,13 +1,13 @@
 import { describe, expect, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import * as Permissions from "../../../src/kv/acl/Permissions.js"
-import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.js"
-import * as Subscriptions from "../../../src/redis/state/Subscriptions.js"
-import type { WriteReply } from "../../../src/wire/RespReply.js"
-import * as RespReply from "../../../src/wire/RespReply.js"
-import { itHolds } from "../../Properties.js"
-import { textOf } from "../../wire/ReplyText.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import * as Permissions from "../../../src/kv/acl/Permissions.ts"
+import { ClusterSubscriptions } from "../../../src/live/ClusterSubscriptions.ts"
+import * as Subscriptions from "../../../src/redis/state/Subscriptions.ts"
+import type { WriteReply } from "../../../src/wire/RespReply.ts"
+import * as RespReply from "../../../src/wire/RespReply.ts"
+import { itHolds } from "../../Properties.ts"
+import { textOf } from "../../wire/ReplyText.ts"
 
 /** A client that has only subscriptions and received messages. */
 const listener = (id: number) => {

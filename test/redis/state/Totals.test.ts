@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Totals from "../../../src/redis/state/Totals.js"
+import * as Totals from "../../../src/redis/state/Totals.ts"
 
 describe("a rate", () => {
   it("is the mean of the last sixteen samples", () => {

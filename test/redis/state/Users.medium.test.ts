@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { vi } from "vitest"
-import * as PasswordHash from "../../../src/redis/state/PasswordHash.js"
-import * as Users from "../../../src/redis/state/Users.js"
+import * as PasswordHash from "../../../src/redis/state/PasswordHash.ts"
+import * as Users from "../../../src/redis/state/Users.ts"
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 

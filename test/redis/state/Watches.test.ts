@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Command from "../../../src/contract/Command.js"
-import type { Key } from "../../../src/contract/Key.js"
-import * as Machine from "../../../src/kv/Machine.js"
-import * as Store from "../../../src/kv/store/Store.js"
-import { Watches } from "../../../src/redis/state/Watches.js"
+import * as Command from "../../../src/contract/Command.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import * as Machine from "../../../src/kv/Machine.ts"
+import * as Store from "../../../src/kv/store/Store.ts"
+import { Watches } from "../../../src/redis/state/Watches.ts"
 
 const a = "a" as Key
 

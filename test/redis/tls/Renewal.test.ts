@@ -4,11 +4,11 @@ import { Effect, Logger } from "effect"
 import { TestClock } from "effect/testing"
 import { X509Certificate } from "node:crypto"
 import { readFileSync, renameSync, writeFileSync } from "node:fs"
-import * as SystemTime from "../../../src/live/SystemTime.js"
-import type * as Transport from "../../../src/live/Transport.js"
-import * as ClientTls from "../../../src/redis/tls/ClientTls.js"
-import * as Certificates from "../../live/Certificates.js"
-import { temporaryFolder } from "../../live/TemporaryFolder.js"
+import * as SystemTime from "../../../src/live/SystemTime.ts"
+import type * as Transport from "../../../src/live/Transport.ts"
+import * as ClientTls from "../../../src/redis/tls/ClientTls.ts"
+import * as Certificates from "../../live/Certificates.ts"
+import { temporaryFolder } from "../../live/TemporaryFolder.ts"
 
 const DAY_MILLIS = 86_400_000
 

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import { application } from "../../../src/sim/clients/ClientsApplication.js"
-import * as Replay from "../../../src/sim/report/Replay.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
+import { application } from "../../../src/sim/clients/ClientsApplication.ts"
+import * as Replay from "../../../src/sim/report/Replay.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
 
 describe("a run of the application clients", () => {
   const report = Simulation.simulate({ seed: 8, application, record: "everything" })

@@ -1,7 +1,7 @@
 import { expect, it } from "@effect/vitest"
-import * as FeatureLevel from "../../../src/raft/FeatureLevel.js"
-import { Audit } from "../../../src/sim/cluster/Audit.js"
-import { members } from "../../raft/Fixtures.js"
+import * as FeatureLevel from "../../../src/raft/FeatureLevel.ts"
+import { Audit } from "../../../src/sim/cluster/Audit.ts"
+import { members } from "../../raft/Fixtures.ts"
 
 it("plants a difference in a learner, and not in the only voter, which nobody can outvote", () => {
   const configuration = members(1, ["n1"], { learners: ["n2"] })

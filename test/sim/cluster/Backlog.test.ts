@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { State } from "../../../src/raft/State.js"
-import { Backlog } from "../../../src/sim/cluster/Backlog.js"
+import type { State } from "../../../src/raft/State.ts"
+import { Backlog } from "../../../src/sim/cluster/Backlog.ts"
 
 /** States of nodes with the given last index, applied index and received bytes of a snapshot. */
 const nodes = (

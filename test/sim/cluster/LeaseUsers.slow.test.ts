@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { World } from "../../../src/sim/engine/World.js"
-import type { LeaseUser } from "../../../src/sim/faults/Scenario.js"
-import { LeaseOracle } from "../../../src/sim/oracles/LeaseOracle.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
-import * as Scenarios from "../Scenarios.js"
+import type { World } from "../../../src/sim/engine/World.ts"
+import type { LeaseUser } from "../../../src/sim/faults/Scenario.ts"
+import { LeaseOracle } from "../../../src/sim/oracles/LeaseOracle.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const holder = (node: number, changes: Partial<LeaseUser> = {}): LeaseUser => ({
   node,

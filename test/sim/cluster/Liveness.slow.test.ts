@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Application, Machine } from "../../../src/sim/Application.js"
-import { application as cache } from "../../../src/sim/cache/CacheApplication.js"
-import * as Liveness from "../../../src/sim/cluster/Liveness.js"
-import type { Fault, Scenario } from "../../../src/sim/faults/Scenario.js"
-import type { Report } from "../../../src/sim/report/Report.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
-import * as Scenarios from "../Scenarios.js"
+import type { Application, Machine } from "../../../src/sim/Application.ts"
+import { application as cache } from "../../../src/sim/cache/CacheApplication.ts"
+import * as Liveness from "../../../src/sim/cluster/Liveness.ts"
+import type { Fault, Scenario } from "../../../src/sim/faults/Scenario.ts"
+import type { Report } from "../../../src/sim/report/Report.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const runWith = (changes: Partial<Scenario>, application: Application = cache): Report =>
   Simulation.run(

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { TransferOutcome } from "../../../src/node/Node.js"
-import type { Host } from "../../../src/sim/cluster/Host.js"
-import { Operator } from "../../../src/sim/cluster/Operator.js"
-import type { Oracles } from "../../../src/sim/oracles/Oracles.js"
-import * as Scenarios from "../Scenarios.js"
+import type { TransferOutcome } from "../../../src/node/Node.ts"
+import type { Host } from "../../../src/sim/cluster/Host.ts"
+import { Operator } from "../../../src/sim/cluster/Operator.ts"
+import type { Oracles } from "../../../src/sim/oracles/Oracles.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 /** A request timeout, a tenth of it and two ticks. */
 const DEADLINE_MILLIS = 2_221

@@ -1,7 +1,7 @@
 /** What lets the time of the oracle `answered-in-time` begin anew. */
 import { expect, it } from "vitest"
-import type { Steps } from "../../../src/base/Steps.js"
-import * as ReplicaWatch from "../../../src/sim/cluster/ReplicaWatch.js"
+import type { Steps } from "../../../src/base/Steps.ts"
+import * as ReplicaWatch from "../../../src/sim/cluster/ReplicaWatch.ts"
 
 /** Applies an entry that is on trial in the steps that are `true`. Returns the steps that count. */
 const countedIn = (...steps: Array<boolean>): Array<boolean> => {

@@ -4,8 +4,8 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Layer, type Scope } from "effect"
-import type { DiskError } from "../../../src/service/Disk.js"
-import { Disk } from "../../../src/service/Disk.js"
+import type { DiskError } from "../../../src/service/Disk.ts"
+import { Disk } from "../../../src/service/Disk.ts"
 
 export type DiskSource = Effect.Effect<Layer.Layer<Disk, DiskError>, never, Scope.Scope>
 

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Result } from "effect"
-import type { DiskError } from "../../../src/service/Disk.js"
-import { Disk } from "../../../src/service/Disk.js"
-import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.js"
-import { contract } from "./DiskContract.js"
+import type { DiskError } from "../../../src/service/Disk.ts"
+import { Disk } from "../../../src/service/Disk.ts"
+import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.ts"
+import { contract } from "./DiskContract.ts"
 
 contract("memory", Effect.sync(() => MemoryDisk.layer(MemoryDisk.make())))
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { Disk } from "../../../src/service/Disk.js"
-import { SimDisk } from "../../../src/sim/disk/SimDisk.js"
-import * as Scenarios from "../Scenarios.js"
+import { Disk } from "../../../src/service/Disk.ts"
+import { SimDisk } from "../../../src/sim/disk/SimDisk.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 /** A disk that writes one byte in a millisecond. Each sync takes another 10 ms. */
 const make = () => {

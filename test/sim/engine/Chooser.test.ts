@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Chooser from "../../../src/sim/engine/Chooser.js"
-import type { Stream } from "../../../src/sim/engine/DecisionLog.js"
-import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
+import * as Chooser from "../../../src/sim/engine/Chooser.ts"
+import type { Stream } from "../../../src/sim/engine/DecisionLog.ts"
+import * as DecisionLog from "../../../src/sim/engine/DecisionLog.ts"
 
 interface Choice {
   readonly stream: Stream

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
+import * as DecisionLog from "../../../src/sim/engine/DecisionLog.ts"
 
 const decision: fc.Arbitrary<DecisionLog.Decision> = fc.record({
   stream: fc.constantFrom(...DecisionLog.streams),

@@ -1,12 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Latin1 from "../../../src/base/bytes/Latin1.js"
-import type { Application } from "../../../src/sim/Application.js"
-import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
-import * as Determinism from "../../../src/sim/engine/Determinism.js"
-import type { Range } from "../../../src/sim/engine/Recorder.js"
-import * as Swarm from "../../../src/sim/faults/Swarm.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
-import { counting, promising, scenario } from "../Counting.js"
+import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
+import type { Application } from "../../../src/sim/Application.ts"
+import * as DecisionLog from "../../../src/sim/engine/DecisionLog.ts"
+import * as Determinism from "../../../src/sim/engine/Determinism.ts"
+import type { Range } from "../../../src/sim/engine/Recorder.ts"
+import * as Swarm from "../../../src/sim/faults/Swarm.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
+import { counting, promising, scenario } from "../Counting.ts"
 
 describe("a seed that is run twice", () => {
   it("gives the same run", () => {

@@ -1,5 +1,5 @@
 import { assert, describe, it } from "vitest"
-import { Marks } from "../../../src/sim/engine/Marks.js"
+import { Marks } from "../../../src/sim/engine/Marks.ts"
 
 describe("Marks", () => {
   it("counts how often each mark was hit", () => {

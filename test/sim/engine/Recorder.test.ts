@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import { CHECKPOINT_EVENTS, Recorder } from "../../../src/sim/engine/Recorder.js"
+import { CHECKPOINT_EVENTS, Recorder } from "../../../src/sim/engine/Recorder.ts"
 
 const word = fc.integer({ min: -(2 ** 31), max: 2 ** 31 - 1 })
 

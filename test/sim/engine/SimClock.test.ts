@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Fiber } from "effect"
 import * as fc from "fast-check"
-import { SimClock } from "../../../src/sim/engine/SimClock.js"
-import type { World } from "../../../src/sim/engine/World.js"
-import * as Scenarios from "../Scenarios.js"
+import { SimClock } from "../../../src/sim/engine/SimClock.ts"
+import type { World } from "../../../src/sim/engine/World.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const clockOf = (world: World, skewMillis = 0, driftPartsPerMillion = 0): SimClock =>
   new SimClock(world.timeline, 0, { skewMillis, driftPartsPerMillion })

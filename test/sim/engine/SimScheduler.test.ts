@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import * as Chooser from "../../../src/sim/engine/Chooser.js"
-import { ReadyTasks, SimScheduler } from "../../../src/sim/engine/SimScheduler.js"
+import * as Chooser from "../../../src/sim/engine/Chooser.ts"
+import { ReadyTasks, SimScheduler } from "../../../src/sim/engine/SimScheduler.ts"
 
 const last: Chooser.Strategy = { choose: (_, arity) => arity - 1 }
 

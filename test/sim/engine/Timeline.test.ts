@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Chooser from "../../../src/sim/engine/Chooser.js"
-import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
-import { NO_NODE, Timeline } from "../../../src/sim/engine/Timeline.js"
+import * as Chooser from "../../../src/sim/engine/Chooser.ts"
+import * as DecisionLog from "../../../src/sim/engine/DecisionLog.ts"
+import { NO_NODE, Timeline } from "../../../src/sim/engine/Timeline.ts"
 
 const nothing = (): void => {}
 

@@ -1,13 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as FeatureLevel from "../../../src/raft/FeatureLevel.js"
-import type { TraceEvent } from "../../../src/sim/engine/Trace.js"
-import * as FaultText from "../../../src/sim/faults/FaultText.js"
-import type { Fault, FaultKind, Link, Scenario } from "../../../src/sim/faults/Scenario.js"
-import { nodeId } from "../../../src/sim/faults/Scenario.js"
-import type { Report } from "../../../src/sim/report/Report.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
-import * as Scenarios from "../Scenarios.js"
+import * as FeatureLevel from "../../../src/raft/FeatureLevel.ts"
+import type { TraceEvent } from "../../../src/sim/engine/Trace.ts"
+import * as FaultText from "../../../src/sim/faults/FaultText.ts"
+import type { Fault, FaultKind, Link, Scenario } from "../../../src/sim/faults/Scenario.ts"
+import { nodeId } from "../../../src/sim/faults/Scenario.ts"
+import type { Report } from "../../../src/sim/report/Report.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 /** Three nodes with constant requests. */
 const runWith = (faults: ReadonlyArray<Fault>, changes: Partial<Scenario> = {}): Report => {

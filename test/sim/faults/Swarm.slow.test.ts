@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Application } from "../../../src/sim/Application.js"
-import { application as cache } from "../../../src/sim/cache/CacheApplication.js"
-import type { Fault, Scenario } from "../../../src/sim/faults/Scenario.js"
-import * as Swarm from "../../../src/sim/faults/Swarm.js"
+import type { Application } from "../../../src/sim/Application.ts"
+import { application as cache } from "../../../src/sim/cache/CacheApplication.ts"
+import type { Fault, Scenario } from "../../../src/sim/faults/Scenario.ts"
+import * as Swarm from "../../../src/sim/faults/Swarm.ts"
 
 /** Simple requests, because the tests need only their number. */
 const counter: Application = {

@@ -1,8 +1,8 @@
 import { expect, it } from "@effect/vitest"
-import { byName } from "../../../src/sim/Applications.js"
-import * as Dice from "../../../src/sim/engine/Dice.js"
-import * as SwarmBounds from "../../../src/sim/faults/SwarmBounds.js"
-import { operations, scenario } from "../Scenarios.js"
+import { byName } from "../../../src/sim/Applications.ts"
+import * as Dice from "../../../src/sim/engine/Dice.ts"
+import * as SwarmBounds from "../../../src/sim/faults/SwarmBounds.ts"
+import { operations, scenario } from "../Scenarios.ts"
 
 it("the swarm neither limits the size of a user's commands, nor replaces them", () => {
   const always = { ...Dice.make(1, "bounds"), chance: () => true }

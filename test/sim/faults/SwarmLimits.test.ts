@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest"
-import type { Limits } from "../../../src/raft/Limits.js"
-import { defaultLimits } from "../../../src/raft/Limits.js"
-import * as Swarm from "../../../src/sim/faults/Swarm.js"
+import type { Limits } from "../../../src/raft/Limits.ts"
+import { defaultLimits } from "../../../src/raft/Limits.ts"
+import * as Swarm from "../../../src/sim/faults/Swarm.ts"
 
 const FEATURES = ["aheadBytes", "leaseIdleTimeouts", "retentionFactor", "tailBytes"] as const
 

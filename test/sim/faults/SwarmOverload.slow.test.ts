@@ -1,11 +1,11 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Result } from "effect"
-import type { Application } from "../../../src/sim/Application.js"
-import { byName } from "../../../src/sim/Applications.js"
-import * as Swarm from "../../../src/sim/faults/Swarm.js"
-import * as Replay from "../../../src/sim/report/Replay.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
-import * as Scenarios from "../Scenarios.js"
+import type { Application } from "../../../src/sim/Application.ts"
+import { byName } from "../../../src/sim/Applications.ts"
+import * as Swarm from "../../../src/sim/faults/Swarm.ts"
+import * as Replay from "../../../src/sim/report/Replay.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const SEEDS = 100
 

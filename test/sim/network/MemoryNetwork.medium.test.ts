@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Queue } from "effect"
 import { TestClock } from "effect/testing"
-import * as MemoryNetwork from "../../../src/sim/network/MemoryNetwork.js"
-import { contract, join } from "../../service/NetworkContract.js"
+import * as MemoryNetwork from "../../../src/sim/network/MemoryNetwork.ts"
+import { contract, join } from "../../service/NetworkContract.ts"
 
 const addresses = { n1: "", n2: "", n3: "" }
 

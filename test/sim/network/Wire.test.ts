@@ -1,12 +1,12 @@
 import { describe, expect, it } from "@effect/vitest"
-import { SendQueue } from "../../../src/live/tcp/SendQueue.js"
-import { UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/TcpLink.js"
-import { application } from "../../../src/sim/cache/CacheApplication.js"
-import * as Swarm from "../../../src/sim/faults/Swarm.js"
-import { range } from "../../../src/sim/faults/SwarmFamily.js"
-import { Wire } from "../../../src/sim/network/Wire.js"
-import { HEADER_BYTES } from "../../../src/wire/Frame.js"
-import * as Scenarios from "../Scenarios.js"
+import { SendQueue } from "../../../src/live/tcp/SendQueue.ts"
+import { UNCONNECTED_LIMIT_BYTES } from "../../../src/live/tcp/TcpLink.ts"
+import { application } from "../../../src/sim/cache/CacheApplication.ts"
+import * as Swarm from "../../../src/sim/faults/Swarm.ts"
+import { range } from "../../../src/sim/faults/SwarmFamily.ts"
+import { Wire } from "../../../src/sim/network/Wire.ts"
+import { HEADER_BYTES } from "../../../src/wire/Frame.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const make = (bytesPerSecond?: number) => {
   const [world, peer] = [Scenarios.world(), { isUp: true }]

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Contradiction from "../../../src/sim/oracles/Contradiction.js"
-import type { Operation } from "../../../src/sim/oracles/LinearizabilitySearch.js"
-import type { Answer, Words } from "../../chaos/RedisKey.js"
-import * as RedisKey from "../../chaos/RedisKey.js"
+import * as Contradiction from "../../../src/sim/oracles/Contradiction.ts"
+import type { Operation } from "../../../src/sim/oracles/LinearizabilitySearch.ts"
+import type { Answer, Words } from "../../chaos/RedisKey.ts"
+import * as RedisKey from "../../chaos/RedisKey.ts"
 
 const operation = (
   id: number,

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
-import type { Persist } from "../../../src/raft/Action.js"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as Entry from "../../../src/raft/Entry.js"
-import * as EntryId from "../../../src/raft/EntryId.js"
-import type { Recovered } from "../../../src/service/Storage.js"
-import { DurableState, sameBytes } from "../../../src/sim/oracles/DurableState.js"
+import type { Persist } from "../../../src/raft/Action.ts"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import * as Entry from "../../../src/raft/Entry.ts"
+import * as EntryId from "../../../src/raft/EntryId.ts"
+import type { Recovered } from "../../../src/service/Storage.ts"
+import { DurableState, sameBytes } from "../../../src/sim/oracles/DurableState.ts"
 
 const write = (changes: Partial<Persist>): Persist => ({
   _tag: "Persist",

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
-import type { Operation, Specification } from "../../../src/sim/oracles/LinearizabilitySearch.js"
+import type { Operation, Specification } from "../../../src/sim/oracles/LinearizabilitySearch.ts"
 
 const root = fileURLToPath(new URL("../../../", import.meta.url))
 

@@ -1,12 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as Entry from "../../../src/raft/Entry.js"
-import * as Log from "../../../src/raft/Log.js"
-import * as State from "../../../src/raft/State.js"
-import type { World } from "../../../src/sim/engine/World.js"
-import { DurableState } from "../../../src/sim/oracles/DurableState.js"
-import { MemberOracle } from "../../../src/sim/oracles/MemberOracle.js"
-import * as Scenarios from "../Scenarios.js"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import * as Entry from "../../../src/raft/Entry.ts"
+import * as Log from "../../../src/raft/Log.ts"
+import * as State from "../../../src/raft/State.ts"
+import type { World } from "../../../src/sim/engine/World.ts"
+import { DurableState } from "../../../src/sim/oracles/DurableState.ts"
+import { MemberOracle } from "../../../src/sim/oracles/MemberOracle.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const equal = assert.deepStrictEqual
 

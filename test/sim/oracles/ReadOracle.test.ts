@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Configurations from "../../../src/raft/Configuration.js"
-import * as State from "../../../src/raft/State.js"
-import { ReadOracle } from "../../../src/sim/oracles/ReadOracle.js"
-import * as Scenarios from "../Scenarios.js"
+import * as Configurations from "../../../src/raft/Configuration.ts"
+import * as State from "../../../src/raft/State.ts"
+import { ReadOracle } from "../../../src/sim/oracles/ReadOracle.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const boot = State.boot({
   id: "n1",

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Entry from "../../../src/raft/Entry.js"
-import { SessionModel } from "../../../src/sim/oracles/SessionModel.js"
-import * as Proposal from "../../../src/wire/Proposal.js"
+import * as Entry from "../../../src/raft/Entry.ts"
+import { SessionModel } from "../../../src/sim/oracles/SessionModel.ts"
+import * as Proposal from "../../../src/wire/Proposal.ts"
 
 const ONE = "00000000000000a1"
 const OTHER = "00000000000000b2"

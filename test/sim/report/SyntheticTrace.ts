@@ -2,10 +2,10 @@
  * Made-up traces of any length, with everything that a trace page has to show: elections, writes,
  * lost messages, isolated nodes, crashes and a violation.
  */
-import * as DecisionLog from "../../../src/sim/engine/DecisionLog.js"
-import type { NodeState, TraceEvent } from "../../../src/sim/engine/Trace.js"
-import type { Report } from "../../../src/sim/report/Report.js"
-import * as Scenarios from "../Scenarios.js"
+import * as DecisionLog from "../../../src/sim/engine/DecisionLog.ts"
+import type { NodeState, TraceEvent } from "../../../src/sim/engine/Trace.ts"
+import type { Report } from "../../../src/sim/report/Report.ts"
+import * as Scenarios from "../Scenarios.ts"
 
 const NODES = ["n1", "n2", "n3", "n4", "n5"]
 export const ROUND_MICROS = 20_000

@@ -1,14 +1,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import { createHash } from "node:crypto"
-import type { TraceEvent } from "../../../src/sim/engine/Trace.js"
-import * as Colours from "../../../src/sim/report/page/Colours.js"
-import * as EventRows from "../../../src/sim/report/page/EventRows.js"
-import type { PageData } from "../../../src/sim/report/page/PageData.js"
-import type { Report } from "../../../src/sim/report/Report.js"
-import * as TracePage from "../../../src/sim/report/TracePage.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
-import * as Scenarios from "../Scenarios.js"
-import * as SyntheticTrace from "./SyntheticTrace.js"
+import type { TraceEvent } from "../../../src/sim/engine/Trace.ts"
+import * as Colours from "../../../src/sim/report/page/Colours.ts"
+import * as EventRows from "../../../src/sim/report/page/EventRows.ts"
+import type { PageData } from "../../../src/sim/report/page/PageData.ts"
+import type { Report } from "../../../src/sim/report/Report.ts"
+import * as TracePage from "../../../src/sim/report/TracePage.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
+import * as Scenarios from "../Scenarios.ts"
+import * as SyntheticTrace from "./SyntheticTrace.ts"
 
 const texts = { title: "seed 42", command: "raftcache sim --seed 42" }
 const render = (report: Report): string => TracePage.render(report, texts)

@@ -5,16 +5,16 @@
  * an order nor what a snapshot has forgotten.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../src/base/PseudoRandom.js"
-import * as Command from "../../../src/contract/Command.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import * as CommandTable from "../../../src/kv/CommandTable.js"
-import { NEWEST } from "../../../src/raft/FeatureLevel.js"
-import type { Machine, Request } from "../../../src/sim/Application.js"
-import { modelled } from "../../../src/sim/cache/DescribedRequests.js"
-import { EPOCH_MILLIS } from "../../../src/sim/engine/SimClock.js"
-import { application } from "../../../src/sim/types/TypesApplication.js"
-import { runs } from "../../Long.js"
+import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
+import * as Command from "../../../src/contract/Command.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import * as CommandTable from "../../../src/kv/CommandTable.ts"
+import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
+import type { Machine, Request } from "../../../src/sim/Application.ts"
+import { modelled } from "../../../src/sim/cache/DescribedRequests.ts"
+import { EPOCH_MILLIS } from "../../../src/sim/engine/SimClock.ts"
+import { application } from "../../../src/sim/types/TypesApplication.ts"
+import { runs } from "../../Long.ts"
 
 const REQUESTS = 1_500
 const SEEDS = Array.from({ length: runs(3) }, (_, at) => at + 1)

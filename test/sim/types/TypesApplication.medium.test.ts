@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import * as Replay from "../../../src/sim/report/Replay.js"
-import * as Simulation from "../../../src/sim/Simulation.js"
-import { application } from "../../../src/sim/types/TypesApplication.js"
+import * as Replay from "../../../src/sim/report/Replay.ts"
+import * as Simulation from "../../../src/sim/Simulation.ts"
+import { application } from "../../../src/sim/types/TypesApplication.ts"
 
 describe("a run of the application types", () => {
   const report = Simulation.simulate({ seed: 3, application })

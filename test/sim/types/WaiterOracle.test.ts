@@ -1,8 +1,8 @@
 import { expect, it } from "vitest"
-import * as Command from "../../../src/contract/Command.js"
-import type { Key } from "../../../src/contract/Key.js"
-import * as EncodedReply from "../../../src/contract/replies/EncodedReply.js"
-import { WaiterOracle } from "../../../src/sim/types/WaiterOracle.js"
+import * as Command from "../../../src/contract/Command.ts"
+import type { Key } from "../../../src/contract/Key.ts"
+import * as EncodedReply from "../../../src/contract/replies/EncodedReply.ts"
+import { WaiterOracle } from "../../../src/sim/types/WaiterOracle.ts"
 
 it.each([
   ["reports a reader of new entries that gets an old item", "item 2", ["only-new-items"]],

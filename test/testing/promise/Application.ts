@@ -1,7 +1,7 @@
 /** Writes the files of a service into a temporary folder. */
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
-import { temporaryFolder } from "../../process/Cluster.js"
+import { temporaryFolder } from "../../process/Cluster.ts"
 
 export const ESBUILD = "node_modules/esbuild"
 

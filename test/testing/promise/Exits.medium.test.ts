@@ -2,9 +2,9 @@
 import fs from "node:fs"
 import { createServer } from "node:http"
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest"
-import { connect } from "../../../src/promise/index.js"
-import { type Cluster, simulate } from "../../../src/testing/promise/index.js"
-import { failureOf } from "./Helpers.js"
+import { connect } from "../../../src/promise/index.ts"
+import { type Cluster, simulate } from "../../../src/testing/promise/index.ts"
+import { failureOf } from "./Helpers.ts"
 
 beforeEach(() => {
   for (const name of ["warn", "error"] as const) vi.spyOn(console, name).mockReturnValue()

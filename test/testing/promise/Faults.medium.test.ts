@@ -4,9 +4,9 @@ import net from "node:net"
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
 import { afterEach, describe, expect, it, vi } from "vitest"
-import { connect } from "../../../src/promise/index.js"
-import { type Cluster, type Options, simulate } from "../../../src/testing/promise/index.js"
-import { failureOf, forever, redisAt } from "./Helpers.js"
+import { connect } from "../../../src/promise/index.ts"
+import { type Cluster, type Options, simulate } from "../../../src/testing/promise/index.ts"
+import { failureOf, forever, redisAt } from "./Helpers.ts"
 
 afterEach(() => void vi.restoreAllMocks().unstubAllEnvs())
 

@@ -5,9 +5,9 @@ import { join } from "node:path"
 import { text } from "node:stream/consumers"
 import { promisify } from "node:util"
 import { afterAll, describe, expect, it } from "vitest"
-import { entry, simulate } from "../../../src/testing/promise/index.js"
-import { cleanUp, temporaryFolder } from "../../process/Cluster.js"
-import { application } from "./Application.js"
+import { entry, simulate } from "../../../src/testing/promise/index.ts"
+import { cleanUp, temporaryFolder } from "../../process/Cluster.ts"
+import { application } from "./Application.ts"
 
 afterAll(cleanUp)
 

@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks"
 import { channel, subscribe, tracingChannel } from "node:diagnostics_channel"
 import { expect, it, vi } from "vitest"
-import { simulate } from "../../../src/testing/promise/index.js"
+import { simulate } from "../../../src/testing/promise/index.ts"
 
 const tracing = tracingChannel("listeners")
 const { start } = tracing

@@ -8,11 +8,11 @@ import { dirname, join, relative } from "node:path"
 import { pathToFileURL } from "node:url"
 import { format } from "node:util"
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from "vitest"
-import { entry, simulate } from "../../../src/testing/promise/index.js"
-import { cleanUp } from "../../process/Cluster.js"
-import { application } from "./Application.js"
-import { failureOf } from "./Helpers.js"
-import { AS_NODE, BEYOND_NODE } from "./LoadingCases.js"
+import { entry, simulate } from "../../../src/testing/promise/index.ts"
+import { cleanUp } from "../../process/Cluster.ts"
+import { application } from "./Application.ts"
+import { failureOf } from "./Helpers.ts"
+import { AS_NODE, BEYOND_NODE } from "./LoadingCases.ts"
 
 afterAll(cleanUp)
 afterEach(() => void vi.restoreAllMocks())

@@ -3,11 +3,11 @@ import { describe, expect, it } from "@effect/vitest"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { openMachine, openMemoryMachine } from "../../../src/promise/index.js"
-import type { Cluster, Draw } from "../../../src/testing/promise/index.js"
-import { checkMachine, simulate } from "../../../src/testing/promise/index.js"
-import { freePorts } from "../../process/Cluster.js"
-import { failureOf, ImpureSeats, openAs, PEERS, Seats } from "./Helpers.js"
+import { openMachine, openMemoryMachine } from "../../../src/promise/index.ts"
+import type { Cluster, Draw } from "../../../src/testing/promise/index.ts"
+import { checkMachine, simulate } from "../../../src/testing/promise/index.ts"
+import { freePorts } from "../../process/Cluster.ts"
+import { failureOf, ImpureSeats, openAs, PEERS, Seats } from "./Helpers.ts"
 
 describe("openMachine", () => {
   it("runs on three nodes, and keeps its state through a restart", async () => {

@@ -3,8 +3,8 @@ import crypto from "node:crypto"
 import hooks from "node:perf_hooks"
 import { promisify } from "node:util"
 import { expect, it } from "vitest"
-import { simulate } from "../../../src/testing/promise/index.js"
-import { openAs, redisAt } from "./Helpers.js"
+import { simulate } from "../../../src/testing/promise/index.ts"
+import { openAs, redisAt } from "./Helpers.ts"
 
 it.each(["pseudoRandomBytes", "prng", "rng"])(
   "crypto.%s depends only on the seed",

@@ -2,9 +2,9 @@
 import { Redis } from "ioredis"
 import { setTimeout as sleep } from "node:timers/promises"
 import { expect, it } from "vitest"
-import type { Cluster } from "../../../src/testing/promise/index.js"
-import { simulate } from "../../../src/testing/promise/index.js"
-import { redisAt } from "./Helpers.js"
+import type { Cluster } from "../../../src/testing/promise/index.ts"
+import { simulate } from "../../../src/testing/promise/index.ts"
+import { redisAt } from "./Helpers.ts"
 
 const sentinelOf = ({ nodes, urlOf }: Cluster): Redis => {
   const sentinels = nodes.map((id) => ({

@@ -10,7 +10,7 @@ import timers from "node:timers/promises"
 import { promisify } from "node:util"
 import zlib from "node:zlib"
 import { expect, it } from "vitest"
-import { simulate } from "../../../src/testing/promise/index.js"
+import { simulate } from "../../../src/testing/promise/index.ts"
 
 const HOST = "127.0.0.1"
 

@@ -5,10 +5,10 @@ import { randomUUID } from "node:crypto"
 import net from "node:net"
 import timers from "node:timers/promises"
 import { promisify } from "node:util"
-import { connect } from "../../../src/promise/index.js"
-import type { Cluster, Process } from "../../../src/testing/promise/index.js"
-import { ProcessEnded, simulate } from "../../../src/testing/promise/index.js"
-import { failureOf, forever, redisAt } from "./Helpers.js"
+import { connect } from "../../../src/promise/index.ts"
+import type { Cluster, Process } from "../../../src/testing/promise/index.ts"
+import { ProcessEnded, simulate } from "../../../src/testing/promise/index.ts"
+import { failureOf, forever, redisAt } from "./Helpers.ts"
 
 const early = { clearTimeout, setImmediate, setInterval, setTimeout, sleep: promisify(setTimeout) }
 

@@ -2,10 +2,10 @@
 import assert from "node:assert/strict"
 import { createServer } from "node:http"
 import { afterEach, describe, expect, it, vi } from "vitest"
-import { connect } from "../../../src/promise/index.js"
-import { type Cluster, type Options, simulate } from "../../../src/testing/promise/index.js"
-import { shrink } from "../../../src/testing/promise/Shrinking.js"
-import { failureOf, redisAt } from "./Helpers.js"
+import { connect } from "../../../src/promise/index.ts"
+import { type Cluster, type Options, simulate } from "../../../src/testing/promise/index.ts"
+import { shrink } from "../../../src/testing/promise/Shrinking.ts"
+import { failureOf, redisAt } from "./Helpers.ts"
 
 afterEach(() => void vi.unstubAllEnvs())
 

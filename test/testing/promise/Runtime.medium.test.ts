@@ -3,8 +3,8 @@ import { execFileSync } from "node:child_process"
 import { readdirSync, readFileSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
 import { afterAll, expect, it } from "vitest"
-import { cleanUp, temporaryFolder } from "../../process/Cluster.js"
-import { application } from "./Application.js"
+import { cleanUp, temporaryFolder } from "../../process/Cluster.ts"
+import { application } from "./Application.ts"
 
 afterAll(cleanUp)
 

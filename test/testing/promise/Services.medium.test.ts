@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process"
 import { statSync } from "node:fs"
 import { createServer } from "node:http"
 import { afterAll, describe, expect, it } from "vitest"
-import { entry, simulate } from "../../../src/testing/promise/index.js"
-import { cleanUp } from "../../process/Cluster.js"
-import { application, ESBUILD } from "./Application.js"
-import { failureOf } from "./Helpers.js"
+import { entry, simulate } from "../../../src/testing/promise/index.ts"
+import { cleanUp } from "../../process/Cluster.ts"
+import { application, ESBUILD } from "./Application.ts"
+import { failureOf } from "./Helpers.ts"
 
 afterAll(cleanUp)
 

@@ -2,11 +2,11 @@
  * Compiles Lua 5.1 to bytecode in one pass, in time and memory proportional to the text. This file
  * reads statements and functions.
  */
-import type { Instruction, Prototype, Variable } from "../Bytecode.js"
-import { Op, SCRIPT_CHUNK } from "../Bytecode.js"
-import { ExpressionParser, NESTING_LIMIT } from "./ExpressionParser.js"
-import type { Expression, Place } from "./FunctionBuilder.js"
-import { FunctionBuilder } from "./FunctionBuilder.js"
+import type { Instruction, Prototype, Variable } from "../Bytecode.ts"
+import { Op, SCRIPT_CHUNK } from "../Bytecode.ts"
+import { ExpressionParser, NESTING_LIMIT } from "./ExpressionParser.ts"
+import type { Expression, Place } from "./FunctionBuilder.ts"
+import { FunctionBuilder } from "./FunctionBuilder.ts"
 
 const BLOCK_ENDS = new Set(["else", "elseif", "end", "until", "<eof>"])
 

@@ -2,11 +2,11 @@
  * Reads expressions and emits their instructions in the same pass. There is no tree of syntax, so
  * only nesting uses JavaScript's stack, and `nested` bounds that.
  */
-import type { Variable } from "../Bytecode.js"
-import { Op } from "../Bytecode.js"
-import type { Expression, Place } from "./FunctionBuilder.js"
-import { FunctionBuilder, variableOf } from "./FunctionBuilder.js"
-import { Lexer } from "./Lexer.js"
+import type { Variable } from "../Bytecode.ts"
+import { Op } from "../Bytecode.ts"
+import type { Expression, Place } from "./FunctionBuilder.ts"
+import { FunctionBuilder, variableOf } from "./FunctionBuilder.ts"
+import { Lexer } from "./Lexer.ts"
 
 /** The deepest nesting of blocks and expressions, as in Lua 5.1. */
 export const NESTING_LIMIT = 200

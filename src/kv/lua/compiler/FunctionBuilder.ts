@@ -2,11 +2,11 @@
  * The function that is being compiled: its instructions, registers and variables. Registers are a
  * stack, with the locals at the bottom and intermediate results above them.
  */
-import type { Instruction, Prototype, Variable } from "../Bytecode.js"
-import { ALL, Op } from "../Bytecode.js"
-import type { LuaError } from "../Errors.js"
-import type { Value } from "../Value.js"
-import type { Lexer } from "./Lexer.js"
+import type { Instruction, Prototype, Variable } from "../Bytecode.ts"
+import { ALL, Op } from "../Bytecode.ts"
+import type { LuaError } from "../Errors.ts"
+import type { Value } from "../Value.ts"
+import type { Lexer } from "./Lexer.ts"
 
 /** The limits of one function, as in Lua 5.1. */
 export const LOCALS_LIMIT = 200

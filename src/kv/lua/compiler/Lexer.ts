@@ -1,8 +1,8 @@
 /**
  * Divides the text of a script into the tokens of Lua 5.1, and words errors of syntax as it does.
  */
-import { LuaError } from "../Errors.js"
-import * as Numbers from "../Numbers.js"
+import { LuaError } from "../Errors.ts"
+import * as Numbers from "../Numbers.ts"
 
 export interface Token {
   /** A keyword or a symbol as it is written, or `<name>`, `<string>`, `<number>` or `<eof>`. */

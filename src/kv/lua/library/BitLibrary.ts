@@ -1,7 +1,7 @@
 /** `bit`, the operations of LuaBitOp on signed integers of 32 bits. */
-import type { Arguments, Body } from "../Native.js"
-import { library } from "../Native.js"
-import type { Table } from "../Table.js"
+import type { Arguments, Body } from "../Native.ts"
+import { library } from "../Native.ts"
+import type { Table } from "../Table.ts"
 
 /** 2^52 + 2^51. Adding it rounds a number and leaves the integer in the low bits of the sum. */
 const ROUNDER = 6_755_399_441_055_744

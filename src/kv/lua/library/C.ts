@@ -2,8 +2,8 @@
  * What Redis's libraries inherit from C and from the x86 processor: strings that end at a zero
  * byte, conversions of numbers that do not fit, numbers as bytes, and a stack of limited size.
  */
-import { libraryError } from "../Errors.js"
-import { VALUES_LIMIT } from "../Native.js"
+import { libraryError } from "../Errors.ts"
+import { VALUES_LIMIT } from "../Native.ts"
 
 export const INT_MAX = 0x7fff_ffff
 

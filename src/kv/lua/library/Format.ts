@@ -1,11 +1,11 @@
 /** `string.format`, with the conversions of C's `printf`. */
-import * as Double from "../../../base/bytes/Double.js"
-import { ArgumentError, libraryError } from "../Errors.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Arguments, Body } from "../Native.js"
-import { terminated, toLong, toUnsignedLong } from "./C.js"
-import { TextBuilder } from "./TextBuilder.js"
+import * as Double from "../../../base/bytes/Double.ts"
+import { ArgumentError, libraryError } from "../Errors.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Arguments, Body } from "../Native.ts"
+import { terminated, toLong, toUnsignedLong } from "./C.ts"
+import { TextBuilder } from "./TextBuilder.ts"
 
 const DIRECTIVE_WORK = 16 * INSTRUCTION_WORK
 

@@ -2,19 +2,19 @@
  * `cjson.decode`. It accepts what Redis's does, which is more than JSON: any number of C's
  * `strtod`, control characters in strings, and anything after a zero byte.
  */
-import * as Double from "../../../base/bytes/Double.js"
-import type { LuaError } from "../Errors.js"
-import { libraryError } from "../Errors.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Task } from "../Native.js"
-import { Table } from "../Table.js"
-import type { Value } from "../Value.js"
-import type { JsonSettings } from "./JsonSettings.js"
-import { NULL } from "./JsonSettings.js"
-import type { Nested } from "./Nesting.js"
-import { NESTING_LIMIT, run } from "./Nesting.js"
-import { TextBuilder } from "./TextBuilder.js"
+import * as Double from "../../../base/bytes/Double.ts"
+import type { LuaError } from "../Errors.ts"
+import { libraryError } from "../Errors.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Task } from "../Native.ts"
+import { Table } from "../Table.ts"
+import type { Value } from "../Value.ts"
+import type { JsonSettings } from "./JsonSettings.ts"
+import { NULL } from "./JsonSettings.ts"
+import type { Nested } from "./Nesting.ts"
+import { NESTING_LIMIT, run } from "./Nesting.ts"
+import { TextBuilder } from "./TextBuilder.ts"
 
 const NUMBER_WORK = 16 * INSTRUCTION_WORK
 const ESCAPE_WORK = 8 * INSTRUCTION_WORK

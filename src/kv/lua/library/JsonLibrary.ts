@@ -1,15 +1,15 @@
 /** `cjson`. A change of its settings lasts for one run, where in Redis it lasts until a restart. */
-import type { Context } from "../Context.js"
-import { ArgumentError } from "../Errors.js"
-import type { Arguments, Body } from "../Native.js"
-import { library, Native } from "../Native.js"
-import { Table } from "../Table.js"
-import type { Value } from "../Value.js"
-import { INT_MAX, terminated } from "./C.js"
-import { decode } from "./JsonDecoder.js"
-import { encode } from "./JsonEncoder.js"
-import type { Switch } from "./JsonSettings.js"
-import { JsonSettings, NULL } from "./JsonSettings.js"
+import type { Context } from "../Context.ts"
+import { ArgumentError } from "../Errors.ts"
+import type { Arguments, Body } from "../Native.ts"
+import { library, Native } from "../Native.ts"
+import { Table } from "../Table.ts"
+import type { Value } from "../Value.ts"
+import { INT_MAX, terminated } from "./C.ts"
+import { decode } from "./JsonDecoder.ts"
+import { encode } from "./JsonEncoder.ts"
+import type { Switch } from "./JsonSettings.ts"
+import { JsonSettings, NULL } from "./JsonSettings.ts"
 
 /** An estimate of the memory of the functions that `cjson.new` makes. */
 const INSTANCE_BYTES = 2_048

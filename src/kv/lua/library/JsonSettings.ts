@@ -1,5 +1,5 @@
 /** The settings of `cjson`, with their defaults in Redis, and its value for `null`. */
-import { Userdata } from "../Value.js"
+import { Userdata } from "../Value.ts"
 
 export const NULL = new Userdata()
 

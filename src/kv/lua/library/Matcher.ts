@@ -3,13 +3,13 @@
  * item begins, so it needs no recursion and can pause anywhere. Some patterns take exponential
  * time, as in C: the limit of work ends them.
  */
-import { libraryError } from "../Errors.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Task } from "../Native.js"
-import type { ByteSet, Capture, Item, Pattern } from "./Pattern.js"
-import { has } from "./Pattern.js"
-import { CHUNK_BYTES } from "./TextBuilder.js"
+import { libraryError } from "../Errors.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Task } from "../Native.ts"
+import type { ByteSet, Capture, Item, Pattern } from "./Pattern.ts"
+import { has } from "./Pattern.ts"
+import { CHUNK_BYTES } from "./TextBuilder.ts"
 
 /** In place of a position. */
 const FAILED = -1

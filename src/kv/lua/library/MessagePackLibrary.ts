@@ -1,18 +1,18 @@
 /**
  * `cmsgpack`. Like Redis's, it knows neither the binary types of MessagePack nor its extensions.
  */
-import type { LuaError } from "../Errors.js"
-import { ArgumentError, libraryError } from "../Errors.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Task } from "../Native.js"
-import { library, VALUES_LIMIT } from "../Native.js"
-import { Table } from "../Table.js"
-import type { Value } from "../Value.js"
-import * as C from "./C.js"
-import type { Nested } from "./Nesting.js"
-import { NESTING_LIMIT, run, shapeOf } from "./Nesting.js"
-import { TextBuilder } from "./TextBuilder.js"
+import type { LuaError } from "../Errors.ts"
+import { ArgumentError, libraryError } from "../Errors.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Task } from "../Native.ts"
+import { library, VALUES_LIMIT } from "../Native.ts"
+import { Table } from "../Table.ts"
+import type { Value } from "../Value.ts"
+import * as C from "./C.ts"
+import type { Nested } from "./Nesting.ts"
+import { NESTING_LIMIT, run, shapeOf } from "./Nesting.ts"
+import { TextBuilder } from "./TextBuilder.ts"
 
 /** A table inside this many others is packed as nil, which also ends cycles. */
 const PACKED_DEPTH = 16

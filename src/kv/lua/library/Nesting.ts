@@ -3,12 +3,12 @@
  * A codec has a generator for each value. It yields the generator of a nested value, and receives
  * that one's result.
  */
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Task } from "../Native.js"
-import type { Table } from "../Table.js"
-import type { Value } from "../Value.js"
-import type { Pausing } from "./TextBuilder.js"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Task } from "../Native.ts"
+import type { Table } from "../Table.ts"
+import type { Value } from "../Value.ts"
+import type { Pausing } from "./TextBuilder.ts"
 
 /** The deepest nesting of decoded or encoded tables. The stack of C's Lua holds about as many. */
 export const NESTING_LIMIT = 4_000

@@ -3,10 +3,10 @@
  * plain list of items. C finds a mistake only when a match reaches it, so a mistake is an item,
  * too.
  */
-import { libraryError } from "../Errors.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import { terminated } from "./C.js"
+import { libraryError } from "../Errors.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import { terminated } from "./C.ts"
 
 /** The longest pattern. It also limits how deep a match can backtrack. */
 export const PATTERN_LIMIT_BYTES = 64 * 1024

@@ -1,15 +1,15 @@
 /** Lua's `string`, in the locale "C". */
-import * as Latin1 from "../../../base/bytes/Latin1.js"
-import { ArgumentError, libraryError } from "../Errors.js"
-import { flattened } from "../JoinedStrings.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Body } from "../Native.js"
-import { library, Native } from "../Native.js"
-import type { Table } from "../Table.js"
-import { checkStack } from "./C.js"
-import { format } from "./Format.js"
-import { find, gmatch, gsub, match, positionIn } from "./Searches.js"
-import { TextBuilder } from "./TextBuilder.js"
+import * as Latin1 from "../../../base/bytes/Latin1.ts"
+import { ArgumentError, libraryError } from "../Errors.ts"
+import { flattened } from "../JoinedStrings.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Body } from "../Native.ts"
+import { library, Native } from "../Native.ts"
+import type { Table } from "../Table.ts"
+import { checkStack } from "./C.ts"
+import { format } from "./Format.ts"
+import { find, gmatch, gsub, match, positionIn } from "./Searches.ts"
+import { TextBuilder } from "./TextBuilder.ts"
 
 const range = (text: string, first: number, last: number): string =>
   text.slice(Math.max(1, positionIn(text, first)) - 1, positionIn(text, last))

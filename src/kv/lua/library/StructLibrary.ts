@@ -1,14 +1,14 @@
 /** `struct`, which converts between values and the bytes of C's structures, as on x86-64. */
-import { ArgumentError, libraryError } from "../Errors.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Arguments } from "../Native.js"
-import { library } from "../Native.js"
-import { toNumber } from "../Numbers.js"
-import type { Table } from "../Table.js"
-import type { Value } from "../Value.js"
-import * as C from "./C.js"
-import { TextBuilder } from "./TextBuilder.js"
+import { ArgumentError, libraryError } from "../Errors.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Arguments } from "../Native.ts"
+import { library } from "../Native.ts"
+import { toNumber } from "../Numbers.ts"
+import type { Table } from "../Table.ts"
+import type { Value } from "../Value.ts"
+import * as C from "./C.ts"
+import { TextBuilder } from "./TextBuilder.ts"
 
 const OPTION_WORK = 32 * INSTRUCTION_WORK
 

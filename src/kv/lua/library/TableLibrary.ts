@@ -1,16 +1,16 @@
 /** Lua's `table`. As in Lua 5.1, its functions ignore `__index` and `__newindex`. */
-import type { Context } from "../Context.js"
-import { libraryError } from "../Errors.js"
-import { apply, isLess, isPlainlyLess } from "../Metamethods.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
-import type { Results, Task } from "../Native.js"
-import { library } from "../Native.js"
-import { toText } from "../Numbers.js"
-import type { Table } from "../Table.js"
-import type { LuaFunction, Value } from "../Value.js"
-import { isTruthy, typeOf } from "../Value.js"
-import { TextBuilder } from "./TextBuilder.js"
+import type { Context } from "../Context.ts"
+import { libraryError } from "../Errors.ts"
+import { apply, isLess, isPlainlyLess } from "../Metamethods.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
+import type { Results, Task } from "../Native.ts"
+import { library } from "../Native.ts"
+import { toText } from "../Numbers.ts"
+import type { Table } from "../Table.ts"
+import type { LuaFunction, Value } from "../Value.ts"
+import { isTruthy, typeOf } from "../Value.ts"
+import { TextBuilder } from "./TextBuilder.ts"
 
 /**
  * The quicksort of Lua 5.1, comparison for comparison. It is not stable, so no other algorithm

@@ -1,7 +1,7 @@
 /** Builds a string from pieces, and counts its memory as it grows. */
-import { flattened } from "../JoinedStrings.js"
-import type { Meter } from "../Meter.js"
-import { INSTRUCTION_WORK } from "../Meter.js"
+import { flattened } from "../JoinedStrings.ts"
+import type { Meter } from "../Meter.ts"
+import { INSTRUCTION_WORK } from "../Meter.ts"
 
 /** The most bytes that a library examines one by one without a chance to pause. */
 export const CHUNK_BYTES = 16 * 1024

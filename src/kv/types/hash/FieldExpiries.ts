@@ -3,7 +3,7 @@
  * a `place`: the hash code of the field's name, which locates the field (values/HashOrderedMap.ts).
  * The list is divided into pieces. Copies of the list share the pieces, and copy a piece on write.
  */
-import { NEVER } from "./FieldValue.js"
+import { NEVER } from "./FieldValue.ts"
 
 const PIECE_ENTRIES = 256
 

@@ -4,12 +4,12 @@
  * together in a `FieldList`. The expiration times are also kept separately (FieldExpiries.ts), so
  * that expired fields are found and counted without visiting the other fields.
  */
-import type { Page, Placed } from "../../values/HashOrderedMap.js"
-import { HashOrderedMap, placeOf } from "../../values/HashOrderedMap.js"
-import { FieldExpiries } from "./FieldExpiries.js"
-import { FieldList } from "./FieldList.js"
-import * as FieldValue from "./FieldValue.js"
-import { NEVER } from "./FieldValue.js"
+import type { Page, Placed } from "../../values/HashOrderedMap.ts"
+import { HashOrderedMap, placeOf } from "../../values/HashOrderedMap.ts"
+import { FieldExpiries } from "./FieldExpiries.ts"
+import { FieldList } from "./FieldList.ts"
+import * as FieldValue from "./FieldValue.ts"
+import { NEVER } from "./FieldValue.ts"
 
 type Fields = HashOrderedMap<FieldValue.FieldValue, string, FieldList>
 

@@ -2,7 +2,7 @@
  * The value of a field as a hash stores it: its bytes or, if the field has a TTL of its own, the
  * bytes together with the time at which the field expires.
  */
-import * as Slab from "../../../base/bytes/Slab.js"
+import * as Slab from "../../../base/bytes/Slab.ts"
 
 /** The expiration time of a field without a TTL. */
 export const NEVER = Infinity

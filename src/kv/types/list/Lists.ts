@@ -3,8 +3,8 @@
  * https://redis.io/docs/latest/develop/data-types/lists. The elements are the items of one tree,
  * from left to right.
  */
-import { LIST } from "../../values/SnapshotKind.js"
-import { treeType, TreeValue } from "../../values/TreeType.js"
+import { LIST } from "../../values/SnapshotKind.ts"
+import { treeType, TreeValue } from "../../values/TreeType.ts"
 
 export class List extends TreeValue {
   readonly elements = this.trees[0]!

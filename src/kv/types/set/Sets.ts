@@ -3,11 +3,11 @@
  * https://redis.io/docs/latest/develop/data-types/sets. The members are the items of one tree
  * (values/Members.ts).
  */
-import * as Integer from "../../../base/bytes/Integer.js"
-import { MemberSet, PLACE_BYTES } from "../../values/Members.js"
-import { SET } from "../../values/SnapshotKind.js"
-import type { Tree } from "../../values/Tree.js"
-import { treeType } from "../../values/TreeType.js"
+import * as Integer from "../../../base/bytes/Integer.ts"
+import { MemberSet, PLACE_BYTES } from "../../values/Members.ts"
+import { SET } from "../../values/SnapshotKind.ts"
+import type { Tree } from "../../values/Tree.ts"
+import { treeType } from "../../values/TreeType.ts"
 
 /** Redis keeps a set of up to this many integers sorted (`set-max-intset-entries`). */
 export const INTSET_LIMIT = 512

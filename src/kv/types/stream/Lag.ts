@@ -3,12 +3,12 @@
  * `lag` of XINFO. The tree could count the latter exactly, but clients know the rules of Redis,
  * which derives both from counters and gives up where deleted entries make them unreliable.
  */
-import * as Levels from "../../../contract/Levels.js"
-import type { Progress } from "./Group.js"
-import { UNKNOWN } from "./Group.js"
-import type { History, Stream } from "./Stream.js"
-import type { Id } from "./StreamId.js"
-import * as StreamId from "./StreamId.js"
+import * as Levels from "../../../contract/Levels.ts"
+import type { Progress } from "./Group.ts"
+import { UNKNOWN } from "./Group.ts"
+import type { History, Stream } from "./Stream.ts"
+import type { Id } from "./StreamId.ts"
+import * as StreamId from "./StreamId.ts"
 
 /** Valid until the entries of the stream change. */
 export class Lag {

@@ -2,14 +2,14 @@
  * The value of a key that holds a stream: entries in the order of their ids, and consumer groups
  * (Group.ts). A stream without entries keeps its key, so that its ids never go back.
  */
-import * as VarInt from "../../../base/bytes/VarInt.js"
-import { copyBytes } from "../../values/Leaf.js"
-import * as SnapshotKind from "../../values/SnapshotKind.js"
-import { treeType, TreeValue } from "../../values/TreeType.js"
-import { Group } from "./Group.js"
-import type { Id } from "./StreamId.js"
-import * as StreamId from "./StreamId.js"
-import { Reader, Span, Writer } from "./Tuples.js"
+import * as VarInt from "../../../base/bytes/VarInt.ts"
+import { copyBytes } from "../../values/Leaf.ts"
+import * as SnapshotKind from "../../values/SnapshotKind.ts"
+import { treeType, TreeValue } from "../../values/TreeType.ts"
+import { Group } from "./Group.ts"
+import type { Id } from "./StreamId.ts"
+import * as StreamId from "./StreamId.ts"
+import { Reader, Span, Writer } from "./Tuples.ts"
 
 /** What a stream remembers of entries that it may no longer have. */
 export interface History {

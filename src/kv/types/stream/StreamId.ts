@@ -2,8 +2,8 @@
  * The id of an entry of a stream: a time in milliseconds and a sequence number, of 64 bits each. It
  * is one integer with the time in its upper half, so ids are compared and counted like numbers.
  */
-import * as Integer from "../../../base/bytes/Integer.js"
-import * as Latin1 from "../../../base/bytes/Latin1.js"
+import * as Integer from "../../../base/bytes/Integer.ts"
+import * as Latin1 from "../../../base/bytes/Latin1.ts"
 
 export type Id = bigint
 

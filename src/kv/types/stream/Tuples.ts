@@ -3,11 +3,11 @@
  * by their bytes as they do by their fields. So the items that begin with the same fields are
  * neighbours, and a tree serves as an index on any number of leading fields.
  */
-import { allocate, copyBytes } from "../../values/Leaf.js"
-import type { Tree } from "../../values/Tree.js"
-import { workOf } from "../../values/TreeType.js"
-import type { Id } from "./StreamId.js"
-import * as StreamId from "./StreamId.js"
+import { allocate, copyBytes } from "../../values/Leaf.ts"
+import type { Tree } from "../../values/Tree.ts"
+import { workOf } from "../../values/TreeType.ts"
+import type { Id } from "./StreamId.ts"
+import * as StreamId from "./StreamId.ts"
 
 /** The longest name of a group or a consumer. Each pending entry repeats both names. */
 export const NAME_LIMIT_BYTES = 1024

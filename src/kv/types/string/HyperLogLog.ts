@@ -10,8 +10,8 @@
  * Runs are split and joined as in Redis, so the same requests give the same bytes. A client can set
  * a string to any bytes, so the runs may be corrupt: cover too few registers, or too many.
  */
-import type { Integer } from "../../../base/bytes/Integer.js"
-import * as Murmur from "../../../base/bytes/Murmur.js"
+import type { Integer } from "../../../base/bytes/Integer.ts"
+import * as Murmur from "../../../base/bytes/Murmur.ts"
 
 const INDEX_BITS = 14
 export const REGISTERS = 1 << INDEX_BITS

@@ -2,11 +2,11 @@
  * Strings, as a type of value that the store can hold (values/Value.ts):
  * https://redis.io/docs/latest/develop/data-types/strings.
  */
-import * as Integer from "../../../base/bytes/Integer.js"
-import { own } from "../../../base/bytes/Slab.js"
-import * as Size from "../../values/Size.js"
-import { STRING } from "../../values/SnapshotKind.js"
-import type { ValueType } from "../../values/Value.js"
+import * as Integer from "../../../base/bytes/Integer.ts"
+import { own } from "../../../base/bytes/Slab.ts"
+import * as Size from "../../values/Size.ts"
+import { STRING } from "../../values/SnapshotKind.ts"
+import type { ValueType } from "../../values/Value.ts"
 
 /**
  * Maximum length of a string that OBJECT ENCODING reports as "embstr" (Redis's

@@ -3,12 +3,12 @@
  * order of the set: its items are a score and then a member, and sort as bytes. `members` finds the
  * score of a member.
  */
-import type { ItemTest } from "../../values/Leaf.js"
-import { allocate, compareBytes, copyBytes, partOf } from "../../values/Leaf.js"
-import { Members, PLACE_BYTES } from "../../values/Members.js"
-import { SORTED_SET } from "../../values/SnapshotKind.js"
-import type { Tree } from "../../values/Tree.js"
-import { treeType, TreeValue } from "../../values/TreeType.js"
+import type { ItemTest } from "../../values/Leaf.ts"
+import { allocate, compareBytes, copyBytes, partOf } from "../../values/Leaf.ts"
+import { Members, PLACE_BYTES } from "../../values/Members.ts"
+import { SORTED_SET } from "../../values/SnapshotKind.ts"
+import type { Tree } from "../../values/Tree.ts"
+import { treeType, TreeValue } from "../../values/TreeType.ts"
 
 /**
  * A score is stored as a big-endian double with the sign bit inverted, and if it is negative with

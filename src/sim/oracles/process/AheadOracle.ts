@@ -2,12 +2,12 @@
  * Checks a node with `Limits.aheadBytes` (docs/adr/0056-apply-ahead.md): what waits for its disk is
  * bounded, and as a leader it prefers a successor whose disk keeps up.
  */
-import * as Quorum from "../../../raft/election/Quorum.js"
-import { sizeBytes } from "../../../raft/Entry.js"
-import type { NodeId } from "../../../raft/Event.js"
-import type { World } from "../../engine/World.js"
-import { isReceipt } from "./AbdicationOracle.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import * as Quorum from "../../../raft/election/Quorum.ts"
+import { sizeBytes } from "../../../raft/Entry.ts"
+import type { NodeId } from "../../../raft/Event.ts"
+import type { World } from "../../engine/World.ts"
+import { isReceipt } from "./AbdicationOracle.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 /** The kinds of messages that may wait for the disk. */
 const DEFERRED_KINDS = 6

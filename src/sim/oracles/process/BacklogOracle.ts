@@ -2,11 +2,11 @@
  * Checks that a node adds no commands to its log while more than a snapshot's worth of committed
  * entries wait on its disk (docs/adr/0042-tail-of-the-log.md).
  */
-import * as Log from "../../../raft/Log.js"
-import type { State } from "../../../raft/State.js"
-import type { Machine } from "../../Application.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import * as Log from "../../../raft/Log.ts"
+import type { State } from "../../../raft/State.ts"
+import type { Machine } from "../../Application.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 export class BacklogOracle implements StepOracle {
   readonly #world: World

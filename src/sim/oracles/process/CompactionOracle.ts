@@ -3,15 +3,15 @@
  * still take back a flush. The figures are those of docs/adr/0007-snapshots.md. They are repeated
  * here, so that a wrong one in the node is no excuse.
  */
-import * as Ticker from "../../../node/Ticker.js"
-import type { Index } from "../../../raft/EntryId.js"
-import * as Log from "../../../raft/Log.js"
-import * as EffectiveConfiguration from "../../../raft/membership/EffectiveConfiguration.js"
-import type { State } from "../../../raft/State.js"
-import type { StateMachine } from "../../../service/StateMachine.js"
-import type { Replica } from "../../cluster/ReplicaWatch.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import * as Ticker from "../../../node/Ticker.ts"
+import type { Index } from "../../../raft/EntryId.ts"
+import * as Log from "../../../raft/Log.ts"
+import * as EffectiveConfiguration from "../../../raft/membership/EffectiveConfiguration.ts"
+import type { State } from "../../../raft/State.ts"
+import type { StateMachine } from "../../../service/StateMachine.ts"
+import type { Replica } from "../../cluster/ReplicaWatch.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 const HOLD_MILLIS = 600_000
 

@@ -2,10 +2,10 @@
  * Checks that a leader extends a transfer only while the target receives or stores its data. Data
  * from the target counts only if the target's answers may be waiting behind it.
  */
-import type { NodeId } from "../../../raft/Event.js"
-import type { World } from "../../engine/World.js"
-import { hasStored, isReceipt } from "./AbdicationOracle.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import type { NodeId } from "../../../raft/Event.ts"
+import type { World } from "../../engine/World.ts"
+import { hasStored, isReceipt } from "./AbdicationOracle.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 /**
  * Maximum number of election timeouts from the target's last progress to the end of an extension.

@@ -3,10 +3,10 @@
  * broken or refused. The oracles of failovers and waivers begin with these events of the core, and
  * would otherwise pass a node that drops or invents them.
  */
-import type { NodeId } from "../../../raft/Event.js"
-import type { Network } from "../../../service/Network.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import type { NodeId } from "../../../raft/Event.ts"
+import type { Network } from "../../../service/Network.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 interface Notice {
   readonly tag: "PeerIntroduced" | "PeerUnreachable" | "PeerRefused"

@@ -3,14 +3,14 @@
  * over those writes, and no write of a Redis connection may pass that of a client that had left.
  * A node that has had no leader for 2 s must not keep the unsent writes of such a client.
  */
-import type { Node } from "../../../node/Node.js"
-import type { Sender } from "../../../node/requests/Sender.js"
-import type { Waiting } from "../../../node/requests/WaitingWrites.js"
-import type { Writes } from "../../../node/requests/Writes.js"
-import { toTicks } from "../../../node/Ticker.js"
-import type { Machine } from "../../Application.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import type { Node } from "../../../node/Node.ts"
+import type { Sender } from "../../../node/requests/Sender.ts"
+import type { Waiting } from "../../../node/requests/WaitingWrites.ts"
+import type { Writes } from "../../../node/requests/Writes.ts"
+import { toTicks } from "../../../node/Ticker.ts"
+import type { Machine } from "../../Application.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 interface Open {
   readonly sender: Sender

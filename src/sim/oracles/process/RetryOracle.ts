@@ -3,17 +3,17 @@
  * chunk of a snapshot. The liveness check at the end of a run rarely notices a missing retry,
  * because a longer timeout, a new snapshot or a new leader usually ends the wait.
  */
-import { unappliedBytes } from "../../../node/LeaderBatch.js"
-import type { Writes } from "../../../node/requests/Writes.js"
-import type { Action } from "../../../raft/Action.js"
-import type { Index } from "../../../raft/EntryId.js"
-import type { Event, NodeId, Propose } from "../../../raft/Event.js"
-import type { State } from "../../../raft/State.js"
-import * as Proposal from "../../../wire/Proposal.js"
-import type { Machine } from "../../Application.js"
-import type { World } from "../../engine/World.js"
-import type { BacklogOracle } from "./BacklogOracle.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import { unappliedBytes } from "../../../node/LeaderBatch.ts"
+import type { Writes } from "../../../node/requests/Writes.ts"
+import type { Action } from "../../../raft/Action.ts"
+import type { Index } from "../../../raft/EntryId.ts"
+import type { Event, NodeId, Propose } from "../../../raft/Event.ts"
+import type { State } from "../../../raft/State.ts"
+import * as Proposal from "../../../wire/Proposal.ts"
+import type { Machine } from "../../Application.ts"
+import type { World } from "../../engine/World.ts"
+import type { BacklogOracle } from "./BacklogOracle.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 interface Refusal {
   /** In ticks. */

@@ -3,11 +3,11 @@
  * values of `cached` can still make room (docs/adr/0012-memory.md). The exceptions are commands in
  * front of the renewal of a lease, commands during a trial, and those that were held for too long.
  */
-import * as Command from "../../../contract/Command.js"
-import * as Log from "../../../raft/Log.js"
-import type { Machine } from "../../Application.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle } from "./StepOracle.js"
+import * as Command from "../../../contract/Command.ts"
+import * as Log from "../../../raft/Log.ts"
+import type { Machine } from "../../Application.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle } from "./StepOracle.ts"
 
 /** The documented limit of a hold, which is two seconds. */
 const HOLD_TICKS = 200

@@ -2,9 +2,9 @@
  * Checks that a follower which a round for reads has left out gets a later round in time. That
  * bounds how long another follower that stalls can delay the reads.
  */
-import type { NodeId } from "../../../raft/Event.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle } from "./StepOracle.js"
+import type { NodeId } from "../../../raft/Event.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle } from "./StepOracle.ts"
 
 export const make = (world: World): StepOracle => {
   /** By voter: when the first round began that it has not been sent, in ticks. */

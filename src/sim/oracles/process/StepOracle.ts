@@ -3,10 +3,10 @@
  * it, and read none of the timers and counters that they judge. Times are the ticks of the process,
  * which TickOracle.ts checks.
  */
-import type { Action } from "../../../raft/Action.js"
-import type { Event } from "../../../raft/Event.js"
-import type * as Raft from "../../../raft/Raft.js"
-import type { State } from "../../../raft/State.js"
+import type { Action } from "../../../raft/Action.ts"
+import type { Event } from "../../../raft/Event.ts"
+import type * as Raft from "../../../raft/Raft.ts"
+import type { State } from "../../../raft/State.ts"
 
 /** One step of the Raft core. */
 export interface Stepped {

@@ -2,12 +2,12 @@
  * Checks that a node keeps no more of its log in memory than it may, and no less than it must
  * (raft/LogTail.ts). What it reads back is checked like any entry that it sends or applies.
  */
-import type { Event } from "../../../raft/Event.js"
-import * as Log from "../../../raft/Log.js"
-import * as EffectiveConfiguration from "../../../raft/membership/EffectiveConfiguration.js"
-import type { State } from "../../../raft/State.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle } from "./StepOracle.js"
+import type { Event } from "../../../raft/Event.ts"
+import * as Log from "../../../raft/Log.ts"
+import * as EffectiveConfiguration from "../../../raft/membership/EffectiveConfiguration.ts"
+import type { State } from "../../../raft/State.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle } from "./StepOracle.ts"
 
 export const make = (world: World): StepOracle => ({
   check: ({ after, before, event }) => {

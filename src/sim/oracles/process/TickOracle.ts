@@ -3,10 +3,10 @@
  * the drift of the node's clock. Leases rest on this, and a node that breaks it is rarely caught by
  * a wrong read.
  */
-import { TICK_MILLIS } from "../../../node/Ticker.js"
-import * as SimClock from "../../engine/SimClock.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import { TICK_MILLIS } from "../../../node/Ticker.ts"
+import * as SimClock from "../../engine/SimClock.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 export class TickOracle implements StepOracle {
   readonly #world: Pick<World, "nowMicros" | "violate">

@@ -3,11 +3,11 @@
  * arrival, by the ticks of its node, also if it was held first (node/requests/Holds.ts). A write of
  * `connect` may take two timeouts, because its timeout begins anew when the node sends it.
  */
-import type { Node } from "../../../node/Node.js"
-import type { Hold } from "../../../node/requests/Holds.js"
-import { toTicks } from "../../../node/Ticker.js"
-import type { World } from "../../engine/World.js"
-import type { StepOracle, Stepped } from "./StepOracle.js"
+import type { Node } from "../../../node/Node.ts"
+import type { Hold } from "../../../node/requests/Holds.ts"
+import { toTicks } from "../../../node/Ticker.ts"
+import type { World } from "../../engine/World.ts"
+import type { StepOracle, Stepped } from "./StepOracle.ts"
 
 /** A late write is refused in the turn after its hold, and each turn may begin with a tick. */
 const LATE_TICK_EVENTS = 3

@@ -3,13 +3,13 @@
  * once. It asks the Raft core of each node for a vote and discards the resulting state, so it knows
  * nothing of the rules by which a node refuses.
  */
-import * as Quorum from "../../../raft/election/Quorum.js"
-import * as Rejoining from "../../../raft/election/Rejoining.js"
-import * as EntryId from "../../../raft/EntryId.js"
-import type { NodeId } from "../../../raft/Event.js"
-import * as Log from "../../../raft/Log.js"
-import * as Raft from "../../../raft/Raft.js"
-import type { State } from "../../../raft/State.js"
+import * as Quorum from "../../../raft/election/Quorum.ts"
+import * as Rejoining from "../../../raft/election/Rejoining.ts"
+import * as EntryId from "../../../raft/EntryId.ts"
+import type { NodeId } from "../../../raft/Event.ts"
+import * as Log from "../../../raft/Log.ts"
+import * as Raft from "../../../raft/Raft.ts"
+import type { State } from "../../../raft/State.ts"
 
 const CANDIDATE = "candidate"
 

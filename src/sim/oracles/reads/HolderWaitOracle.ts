@@ -3,13 +3,13 @@
  * briefly, whatever happens to them. A holder whose disk hangs still asks for renewals, and could
  * stop all writes for ever.
  */
-import * as Configurations from "../../../raft/Configuration.js"
-import type { Index, Term } from "../../../raft/EntryId.js"
-import * as Log from "../../../raft/Log.js"
-import * as ReadGrants from "../../../raft/reads/ReadGrants.js"
-import * as Replication from "../../../raft/replication/Replication.js"
-import type { State } from "../../../raft/State.js"
-import type { World } from "../../engine/World.js"
+import * as Configurations from "../../../raft/Configuration.ts"
+import type { Index, Term } from "../../../raft/EntryId.ts"
+import * as Log from "../../../raft/Log.ts"
+import * as ReadGrants from "../../../raft/reads/ReadGrants.ts"
+import * as Replication from "../../../raft/replication/Replication.ts"
+import type { State } from "../../../raft/State.ts"
+import type { World } from "../../engine/World.ts"
 
 /** The leader notices a lag within two samples, which are less than two intervals apart each. */
 const NOTICE_HEARTBEATS = 4

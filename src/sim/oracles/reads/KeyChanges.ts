@@ -2,9 +2,9 @@
  * Knows when each key of the cache was last changed. It learns this from the stores as they apply
  * commands, and so does not depend on what a node predicts of a command (kv/Footprint.ts).
  */
-import type { Key } from "../../../contract/Key.js"
-import * as Expiry from "../../../kv/store/Expiry.js"
-import type { Replica } from "../../cluster/ReplicaWatch.js"
+import type { Key } from "../../../contract/Key.ts"
+import * as Expiry from "../../../kv/store/Expiry.ts"
+import type { Replica } from "../../cluster/ReplicaWatch.ts"
 
 export interface Changed {
   readonly key: Key

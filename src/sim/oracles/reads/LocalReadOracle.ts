@@ -7,18 +7,18 @@
  * Each node is judged by its clock at the moment of the check, also between its turns and while it
  * is paused.
  */
-import type { Key } from "../../../contract/Key.js"
-import type { Node } from "../../../node/Node.js"
-import { TICK_MILLIS } from "../../../node/Ticker.js"
-import type { State } from "../../../raft/State.js"
-import type { Host } from "../../cluster/Host.js"
-import type { Replica } from "../../cluster/ReplicaWatch.js"
-import * as SimClock from "../../engine/SimClock.js"
-import type { World } from "../../engine/World.js"
-import type { Oracles } from "../Oracles.js"
-import * as Electorate from "./Electorate.js"
-import { HolderWaitOracle } from "./HolderWaitOracle.js"
-import * as KeyChanges from "./KeyChanges.js"
+import type { Key } from "../../../contract/Key.ts"
+import type { Node } from "../../../node/Node.ts"
+import { TICK_MILLIS } from "../../../node/Ticker.ts"
+import type { State } from "../../../raft/State.ts"
+import type { Host } from "../../cluster/Host.ts"
+import type { Replica } from "../../cluster/ReplicaWatch.ts"
+import * as SimClock from "../../engine/SimClock.ts"
+import type { World } from "../../engine/World.ts"
+import type { Oracles } from "../Oracles.ts"
+import * as Electorate from "./Electorate.ts"
+import { HolderWaitOracle } from "./HolderWaitOracle.ts"
+import * as KeyChanges from "./KeyChanges.ts"
 
 /** The last tick of a process, and when it was counted by the node's clock. */
 interface LastTick {

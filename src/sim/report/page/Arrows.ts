@@ -2,12 +2,12 @@
  * Draws the messages between nodes: as arrows or, if there are too many to tell apart, as columns
  * that show how many messages to each node arrived or were lost.
  */
-import * as Layout from "./Layout.js"
-import type { Pen } from "./Pen.js"
-import * as Pens from "./Pen.js"
-import type { Message } from "./RunSpans.js"
-import * as Spans from "./Spans.js"
-import type { View } from "./View.js"
+import * as Layout from "./Layout.ts"
+import type { Pen } from "./Pen.ts"
+import * as Pens from "./Pen.ts"
+import type { Message } from "./RunSpans.ts"
+import * as Spans from "./Spans.ts"
+import type { View } from "./View.ts"
 
 const ARROWS_MAX = 900
 /** Maximum number of arrows with heads. With more, the lines are thin and have no heads. */

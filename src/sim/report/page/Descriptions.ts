@@ -1,8 +1,8 @@
 /** Describes events, times and the status of nodes in words. */
-import type { Role } from "../../../raft/State.js"
-import type { NodeState, TraceEvent } from "../../engine/Trace.js"
-import * as Run from "./Run.js"
-import type { Event, NodeStatus, Request } from "./RunSpans.js"
+import type { Role } from "../../../raft/State.ts"
+import type { NodeState, TraceEvent } from "../../engine/Trace.ts"
+import * as Run from "./Run.ts"
+import type { Event, NodeStatus, Request } from "./RunSpans.ts"
 
 export const roles: Readonly<Record<Role, { readonly name: string; readonly letter: string }>> = {
   Leader: { name: "leader", letter: "L" },

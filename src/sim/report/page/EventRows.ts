@@ -3,7 +3,7 @@
  * of values. Texts are replaced by their indexes in a table of strings, so that 60,000 events take
  * only a few megabytes.
  */
-import type { NodeState, TraceEvent } from "../../engine/Trace.js"
+import type { NodeState, TraceEvent } from "../../engine/Trace.ts"
 
 export interface EventRows {
   readonly strings: ReadonlyArray<string>

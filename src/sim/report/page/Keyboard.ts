@@ -2,11 +2,11 @@
  * The keyboard shortcuts of the trace page, the buttons that do the same, and the filter for
  * events.
  */
-import * as Descriptions from "./Descriptions.js"
-import * as Elements from "./Elements.js"
-import * as Run from "./Run.js"
-import * as Spans from "./Spans.js"
-import type { View } from "./View.js"
+import * as Descriptions from "./Descriptions.ts"
+import * as Elements from "./Elements.ts"
+import * as Run from "./Run.ts"
+import * as Spans from "./Spans.ts"
+import type { View } from "./View.ts"
 
 const LEAP = 100
 const ZOOM = 1.6

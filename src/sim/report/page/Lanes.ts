@@ -2,15 +2,15 @@
  * Draws a bar for everything that has a duration: phases and faults, the status and the log of each
  * node, and the requests of the clients.
  */
-import * as Colours from "./Colours.js"
-import * as Descriptions from "./Descriptions.js"
-import * as Layout from "./Layout.js"
-import type { Pen } from "./Pen.js"
-import * as Pens from "./Pen.js"
-import type { LogLength, NodeStatus, Valued } from "./RunSpans.js"
-import type { Span } from "./Spans.js"
-import * as Spans from "./Spans.js"
-import type { View } from "./View.js"
+import * as Colours from "./Colours.ts"
+import * as Descriptions from "./Descriptions.ts"
+import * as Layout from "./Layout.ts"
+import type { Pen } from "./Pen.ts"
+import * as Pens from "./Pen.ts"
+import type { LogLength, NodeStatus, Valued } from "./RunSpans.ts"
+import type { Span } from "./Spans.ts"
+import * as Spans from "./Spans.ts"
+import type { View } from "./View.ts"
 
 /** The opacity of committed entries, and of uncommitted ones. */
 export const COMMITTED_ALPHA = 0.6

@@ -3,8 +3,8 @@
  * overview of the whole run, the time axis, phases and faults, a lane for each node with its status
  * and its log, and a row for each client. The names are on the left.
  */
-import type { TraceEvent } from "../../engine/Trace.js"
-import * as Run from "./Run.js"
+import type { TraceEvent } from "../../engine/Trace.ts"
+import * as Run from "./Run.ts"
 
 export const NAMES_WIDTH = 104
 export const OVERVIEW_HEIGHT = 38

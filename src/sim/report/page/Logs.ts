@@ -1,12 +1,12 @@
 /** Draws the end of each node's Raft log, one row per node, as of the selected event. */
-import type { NodeState } from "../../engine/Trace.js"
-import * as Colours from "./Colours.js"
-import * as Elements from "./Elements.js"
-import * as Lanes from "./Lanes.js"
-import type { Pen } from "./Pen.js"
-import * as Pens from "./Pen.js"
-import * as Run from "./Run.js"
-import type { View } from "./View.js"
+import type { NodeState } from "../../engine/Trace.ts"
+import * as Colours from "./Colours.ts"
+import * as Elements from "./Elements.ts"
+import * as Lanes from "./Lanes.ts"
+import type { Pen } from "./Pen.ts"
+import * as Pens from "./Pen.ts"
+import * as Run from "./Run.ts"
+import type { View } from "./View.ts"
 
 const ENTRIES_MAX = 40
 const ROW_HEIGHT = 26

@@ -2,18 +2,18 @@
  * The script of the trace page. It reads the run that is embedded in the page, shows it, and
  * connects the controls.
  */
-import * as Colours from "./Colours.js"
-import * as Elements from "./Elements.js"
-import * as EventRows from "./EventRows.js"
-import * as Keyboard from "./Keyboard.js"
-import * as Layout from "./Layout.js"
-import type { PageData } from "./PageData.js"
-import * as Panel from "./Panel.js"
-import * as Pens from "./Pen.js"
-import * as Picture from "./Picture.js"
-import * as Pointer from "./Pointer.js"
-import * as Run from "./Run.js"
-import { View } from "./View.js"
+import * as Colours from "./Colours.ts"
+import * as Elements from "./Elements.ts"
+import * as EventRows from "./EventRows.ts"
+import * as Keyboard from "./Keyboard.ts"
+import * as Layout from "./Layout.ts"
+import type { PageData } from "./PageData.ts"
+import * as Panel from "./Panel.ts"
+import * as Pens from "./Pen.ts"
+import * as Picture from "./Picture.ts"
+import * as Pointer from "./Pointer.ts"
+import * as Run from "./Run.ts"
+import { View } from "./View.ts"
 
 const readColours = (): Colours.Colours => {
   const style = getComputedStyle(document.documentElement)

@@ -1,6 +1,6 @@
 /** The data that is embedded in the trace page as JSON: facts about the run, and its trace. */
-import type { Report } from "../Report.js"
-import type { EventRows } from "./EventRows.js"
+import type { Report } from "../Report.ts"
+import type { EventRows } from "./EventRows.ts"
 
 type Facts =
   | "simulatedMicros"

@@ -2,14 +2,14 @@
  * Everything on the trace page besides the timeline: the violation and how to repeat the run, the
  * event at the cursor, the state of every node after this event, and the events around it.
  */
-import * as Descriptions from "./Descriptions.js"
-import * as Elements from "./Elements.js"
-import * as Logs from "./Logs.js"
-import type { PageData } from "./PageData.js"
-import * as Run from "./Run.js"
-import { purposes } from "./RunSpans.js"
-import * as Spans from "./Spans.js"
-import type { View } from "./View.js"
+import * as Descriptions from "./Descriptions.ts"
+import * as Elements from "./Elements.ts"
+import * as Logs from "./Logs.ts"
+import type { PageData } from "./PageData.ts"
+import * as Run from "./Run.ts"
+import { purposes } from "./RunSpans.ts"
+import * as Spans from "./Spans.ts"
+import type { View } from "./View.ts"
 
 const NEARBY_BEFORE = 3
 const NEARBY_AFTER = 12

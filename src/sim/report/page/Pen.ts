@@ -1,5 +1,5 @@
 /** Shapes and texts that several parts of the page draw on their canvases. */
-import * as Spans from "./Spans.js"
+import * as Spans from "./Spans.ts"
 
 export type Pen = CanvasRenderingContext2D
 

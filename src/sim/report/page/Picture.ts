@@ -2,15 +2,15 @@
  * Draws the timeline of the trace page: the overview, the time axis, everything in view, and the
  * cursor.
  */
-import * as Arrows from "./Arrows.js"
-import * as Descriptions from "./Descriptions.js"
-import * as Lanes from "./Lanes.js"
-import * as Layout from "./Layout.js"
-import type { Pen } from "./Pen.js"
-import * as Pens from "./Pen.js"
-import * as Run from "./Run.js"
-import * as Spans from "./Spans.js"
-import type { View } from "./View.js"
+import * as Arrows from "./Arrows.ts"
+import * as Descriptions from "./Descriptions.ts"
+import * as Lanes from "./Lanes.ts"
+import * as Layout from "./Layout.ts"
+import type { Pen } from "./Pen.ts"
+import * as Pens from "./Pen.ts"
+import * as Run from "./Run.ts"
+import * as Spans from "./Spans.ts"
+import type { View } from "./View.ts"
 
 const OVERVIEW_COLUMN_WIDTH = 3
 const TICK_WIDTH_MIN = 110

@@ -2,11 +2,11 @@
  * Handles the mouse or a finger on the timeline: a click selects an event, dragging scrolls, the
  * wheel zooms, and a click on the overview shows that part of the run.
  */
-import * as Descriptions from "./Descriptions.js"
-import * as Elements from "./Elements.js"
-import type { Actions } from "./Keyboard.js"
-import * as Layout from "./Layout.js"
-import type { View } from "./View.js"
+import * as Descriptions from "./Descriptions.ts"
+import * as Elements from "./Elements.ts"
+import type { Actions } from "./Keyboard.ts"
+import * as Layout from "./Layout.ts"
+import type { View } from "./View.ts"
 
 const DRAG_PIXELS_MIN = 3
 /** How far the wheel must move to zoom by a factor of e, or to scroll by the whole visible time. */

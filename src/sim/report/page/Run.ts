@@ -1,7 +1,7 @@
 /** A recorded run, with indexes for everything that the trace page looks up in it. */
-import type { NodeState, TraceEvent } from "../../engine/Trace.js"
-import * as RunSpans from "./RunSpans.js"
-import * as Spans from "./Spans.js"
+import type { NodeState, TraceEvent } from "../../engine/Trace.ts"
+import * as RunSpans from "./RunSpans.ts"
+import * as Spans from "./Spans.ts"
 
 const FAULT_ROWS_MAX = 6
 

@@ -2,10 +2,10 @@
  * Everything in a run that lasts for some time, derived from the events that begin and end it: the
  * status and the log of each node, messages on their way, requests of clients, faults and phases.
  */
-import type { Role } from "../../../raft/State.js"
-import type { NodeState, TraceEvent } from "../../engine/Trace.js"
-import type { Span } from "./Spans.js"
-import * as Spans from "./Spans.js"
+import type { Role } from "../../../raft/State.ts"
+import type { NodeState, TraceEvent } from "../../engine/Trace.ts"
+import type { Span } from "./Spans.ts"
+import * as Spans from "./Spans.ts"
 
 export type Event<Tag extends TraceEvent["_tag"]> = Extract<TraceEvent, { readonly _tag: Tag }>
 

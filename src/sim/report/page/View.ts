@@ -2,10 +2,10 @@
  * What the timeline of the trace page shows: a range of time, and the event at the cursor. The user
  * changes both.
  */
-import type { Colours } from "./Colours.js"
-import * as Layout from "./Layout.js"
-import type { Indexes, Run } from "./Run.js"
-import * as Spans from "./Spans.js"
+import type { Colours } from "./Colours.ts"
+import * as Layout from "./Layout.ts"
+import type { Indexes, Run } from "./Run.ts"
+import * as Spans from "./Spans.ts"
 
 const RANGE_MIN_MICROS = 50
 /** Free space on each side of the run, as a share of the visible time. */

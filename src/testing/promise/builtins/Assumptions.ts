@@ -8,11 +8,11 @@ import http from "node:http"
 import net from "node:net"
 import { join } from "node:path"
 import { createGzip } from "node:zlib"
-import * as Runtime from "../../../live/Runtime.js"
-import * as SystemTime from "../../../live/SystemTime.js"
-import { realProcess } from "../Turns.js"
-import * as NodeInternals from "./NodeInternals.js"
-import type { Route } from "./Routing.js"
+import * as Runtime from "../../../live/Runtime.ts"
+import * as SystemTime from "../../../live/SystemTime.ts"
+import { realProcess } from "../Turns.ts"
+import * as NodeInternals from "./NodeInternals.ts"
+import type { Route } from "./Routing.ts"
 
 /** This path cannot exist, so a probe that fails opens no socket and changes no file. */
 const NO_PATH = join(realProcess.execPath, "none")

@@ -1,9 +1,9 @@
 /** What else tells the time, beside the clocks that testing/Globals.ts has replaced. */
 import { PerformanceObserver } from "node:perf_hooks"
-import type { Define, Replace } from "../../Globals.js"
-import * as Turns from "../Turns.js"
-import * as LoopMeasures from "./LoopMeasures.js"
-import type { Route } from "./Routing.js"
+import type { Define, Replace } from "../../Globals.ts"
+import * as Turns from "../Turns.ts"
+import * as LoopMeasures from "./LoopMeasures.ts"
+import type { Route } from "./Routing.ts"
 
 type Span = { readonly start?: unknown; readonly end?: unknown; readonly duration?: unknown }
 

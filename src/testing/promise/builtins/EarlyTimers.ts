@@ -3,10 +3,10 @@
  * `const sleep = promisify(setTimeout)` at the top of a module is. Node.js has made a real timer by
  * then. This module disarms it, and calls its callback itself.
  */
-import type { SimProcess } from "../SimProcess.js"
-import * as Assumptions from "./Assumptions.js"
-import * as NodeInternals from "./NodeInternals.js"
-import { Timeout } from "./Timers.js"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Assumptions from "./Assumptions.ts"
+import * as NodeInternals from "./NodeInternals.ts"
+import { Timeout } from "./Timers.ts"
 
 const takeTimeout = (process: SimProcess, real: NodeJS.Timeout): void => {
   const { call, isCleared, isOfServer, millis, repeats, unlist } = NodeInternals.disarmTimeout(real)

@@ -7,8 +7,8 @@ import http from "node:http"
 import type { Duplex, Readable } from "node:stream"
 import { pipeline } from "node:stream"
 import zlib from "node:zlib"
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
 
 const REDIRECTS = [301, 302, 303, 307, 308]
 const REDIRECTS_LIMIT = 20

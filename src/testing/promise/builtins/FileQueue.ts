@@ -2,7 +2,7 @@
  * Runs the file requests of a run one at a time, in the order in which they were made. In the
  * thread pool of Node.js they would race with each other, and with the program's synchronous calls.
  */
-import * as Turns from "../Turns.js"
+import * as Turns from "../Turns.ts"
 
 const ignore = (): void => {}
 

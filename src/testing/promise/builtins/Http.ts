@@ -1,10 +1,10 @@
 /** `node:http` runs as it is on simulated sockets. This replaces what all processes would share. */
 import http from "node:http"
-import type { SimProcess } from "../SimProcess.js"
-import * as Assumptions from "./Assumptions.js"
-import { fetchIn } from "./Fetch.js"
-import * as NodeInternals from "./NodeInternals.js"
-import type { Route } from "./Routing.js"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Assumptions from "./Assumptions.ts"
+import { fetchIn } from "./Fetch.ts"
+import * as NodeInternals from "./NodeInternals.ts"
+import type { Route } from "./Routing.ts"
 
 /** As `http.globalAgent` has them. */
 const AGENT_OPTIONS = { keepAlive: true, timeout: 5_000 }

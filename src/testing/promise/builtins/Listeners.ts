@@ -3,12 +3,12 @@
  * process adds to them end with it, or else they would run in later runs, and keep its modules.
  */
 import { channel } from "node:diagnostics_channel"
-import type { Define } from "../../Globals.js"
-import type { Cancel, SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
-import * as Assumptions from "./Assumptions.js"
-import * as NodeInternals from "./NodeInternals.js"
-import type { Route } from "./Routing.js"
+import type { Define } from "../../Globals.ts"
+import type { Cancel, SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
+import * as Assumptions from "./Assumptions.ts"
+import * as NodeInternals from "./NodeInternals.ts"
+import type { Route } from "./Routing.ts"
 
 interface Listener {
   readonly process: SimProcess

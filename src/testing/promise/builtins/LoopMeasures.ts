@@ -3,10 +3,10 @@
  * the simulation. A simulated one is always idle, and is late only after a pause.
  */
 import hooks from "node:perf_hooks"
-import type { Define } from "../../Globals.js"
-import type { Cancel, SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
-import type { Route } from "./Routing.js"
+import type { Define } from "../../Globals.ts"
+import type { Cancel, SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
+import type { Route } from "./Routing.ts"
 
 /** The default of `monitorEventLoopDelay`. */
 const RESOLUTION_MILLIS = 10

@@ -5,10 +5,10 @@
 import { channel } from "node:diagnostics_channel"
 import http from "node:http"
 import net from "node:net"
-import { NEVER_MILLIS } from "../../RealWaits.js"
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
-import type { Route } from "./Routing.js"
+import { NEVER_MILLIS } from "../../RealWaits.ts"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
+import type { Route } from "./Routing.ts"
 
 export type Callback = (...given: Array<unknown>) => void
 

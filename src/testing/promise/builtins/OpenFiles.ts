@@ -1,7 +1,7 @@
 /** The files that a process has opened asynchronously are closed when the process ends. */
 import { closeSync, constants, fstatSync } from "node:fs"
-import * as OwnGlobals from "../entry/OwnGlobals.js"
-import type { SimProcess } from "../SimProcess.js"
+import * as OwnGlobals from "../entry/OwnGlobals.ts"
+import type { SimProcess } from "../SimProcess.ts"
 
 /** The open descriptors of each process. One that ends with the process has its file's inode. */
 const opened = new WeakMap<SimProcess, Map<unknown, number | undefined>>()

@@ -2,7 +2,7 @@
 import fs from "node:fs"
 import { syncBuiltinESMExports } from "node:module"
 import { format } from "node:util"
-import type { Route } from "./Routing.js"
+import type { Route } from "./Routing.ts"
 
 /** Maximum number of characters that are kept in all, and from the beginning of each write. */
 const OUTPUT_CHARACTERS = 2_000

@@ -3,21 +3,21 @@
  * Node.js are simulated for the code of its processes. All other code, such as the test runner,
  * gets the originals. Whatever else a program waits for fails the test.
  */
-import * as Simulation from "../../../api/Simulation.js"
-import * as Globals from "../../Globals.js"
-import * as OwnGlobals from "../entry/OwnGlobals.js"
-import * as Stacks from "../entry/Stacks.js"
-import * as Turns from "../Turns.js"
-import * as Clocks from "./Clocks.js"
-import * as Files from "./Files.js"
-import * as Http from "./Http.js"
-import * as Listeners from "./Listeners.js"
-import * as LocalWork from "./LocalWork.js"
-import * as Resources from "./Resources.js"
-import * as Routing from "./Routing.js"
-import * as Signals from "./Signals.js"
-import * as Sockets from "./Sockets.js"
-import * as Timers from "./Timers.js"
+import * as Simulation from "../../../api/Simulation.ts"
+import * as Globals from "../../Globals.ts"
+import * as OwnGlobals from "../entry/OwnGlobals.ts"
+import * as Stacks from "../entry/Stacks.ts"
+import * as Turns from "../Turns.ts"
+import * as Clocks from "./Clocks.ts"
+import * as Files from "./Files.ts"
+import * as Http from "./Http.ts"
+import * as Listeners from "./Listeners.ts"
+import * as LocalWork from "./LocalWork.ts"
+import * as Resources from "./Resources.ts"
+import * as Routing from "./Routing.ts"
+import * as Signals from "./Signals.ts"
+import * as Sockets from "./Sockets.ts"
+import * as Timers from "./Timers.ts"
 
 const replaceWaits = (replace: Globals.Replace, define: Globals.Define): () => void => {
   const route = Routing.make(replace)

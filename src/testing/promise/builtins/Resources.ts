@@ -3,14 +3,14 @@
  * taken over or refused when it begins, because simulated time would race ahead of it.
  */
 import hooks from "node:async_hooks"
-import * as RealWaits from "../../RealWaits.js"
-import * as Leftovers from "../entry/Leftovers.js"
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
-import * as Assumptions from "./Assumptions.js"
-import * as EarlyTimers from "./EarlyTimers.js"
-import * as Files from "./Files.js"
-import * as NodeInternals from "./NodeInternals.js"
+import * as RealWaits from "../../RealWaits.ts"
+import * as Leftovers from "../entry/Leftovers.ts"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
+import * as Assumptions from "./Assumptions.ts"
+import * as EarlyTimers from "./EarlyTimers.ts"
+import * as Files from "./Files.ts"
+import * as NodeInternals from "./NodeInternals.ts"
 
 /** Test runners use timers of their own, for example to collect what a test logs. */
 const RUNNER = /node_modules.@?(vitest|jest)/

@@ -1,7 +1,7 @@
 /** Replaces a function of Node.js by one that is simulated if a simulated process calls it. */
-import type { Replace } from "../../Globals.js"
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
+import type { Replace } from "../../Globals.ts"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
 
 /** `simulated` gets the arguments, which it may edit, the real call, and the receiver. */
 export type Route = <Given extends ReadonlyArray<unknown>, Self = unknown>(

@@ -1,12 +1,12 @@
 /** The signals, the events and the exit of `process` concern the simulated one. */
 import os from "node:os"
 import { resolve } from "node:path"
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
-import * as Assumptions from "./Assumptions.js"
-import * as NodeInternals from "./NodeInternals.js"
-import * as Output from "./Output.js"
-import type { Route } from "./Routing.js"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
+import * as Assumptions from "./Assumptions.ts"
+import * as NodeInternals from "./NodeInternals.ts"
+import * as Output from "./Output.ts"
+import type { Route } from "./Routing.ts"
 
 const LISTENING = [
   "on",

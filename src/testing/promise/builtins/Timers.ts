@@ -1,15 +1,15 @@
 /** The timers of Node.js, for a simulated process. */
 import timers from "node:timers"
 import timersPromises from "node:timers/promises"
-import * as AsyncContext from "../../../live/AsyncContext.js"
-import type { Replace } from "../../Globals.js"
-import { NEVER_MILLIS } from "../../RealWaits.js"
-import type { Cancel, SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
-import * as Assumptions from "./Assumptions.js"
-import type { Callback } from "./NodeInternals.js"
-import * as NodeInternals from "./NodeInternals.js"
-import type { Route } from "./Routing.js"
+import * as AsyncContext from "../../../live/AsyncContext.ts"
+import type { Replace } from "../../Globals.ts"
+import { NEVER_MILLIS } from "../../RealWaits.ts"
+import type { Cancel, SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
+import * as Assumptions from "./Assumptions.ts"
+import type { Callback } from "./NodeInternals.ts"
+import * as NodeInternals from "./NodeInternals.ts"
+import type { Route } from "./Routing.ts"
 
 type Start = (work: () => void, hasRef: () => boolean) => Cancel
 

@@ -1,6 +1,6 @@
 /** Links and evaluates the ES modules of a process, in the order that the language prescribes. */
-import { isTyped } from "./Esbuild.js"
-import type { Exports, Import, Origin } from "./ModuleSyntax.js"
+import { isTyped } from "./Esbuild.ts"
+import type { Exports, Import, Origin } from "./ModuleSyntax.ts"
 
 export type Namespace = Record<string, unknown>
 

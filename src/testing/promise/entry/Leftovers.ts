@@ -3,10 +3,10 @@
  * back after the run, when nothing is simulated. That code must not reach the network either.
  */
 import { createHook } from "node:async_hooks"
-import * as NodeInternals from "../builtins/NodeInternals.js"
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
-import * as OwnGlobals from "./OwnGlobals.js"
+import * as NodeInternals from "../builtins/NodeInternals.ts"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
+import * as OwnGlobals from "./OwnGlobals.ts"
 
 const refused = new WeakSet<SimProcess>()
 

@@ -7,8 +7,8 @@
 import type * as Ast from "acorn"
 import { parse, tokenizer } from "acorn"
 import { analyze } from "eslint-scope"
-import type { Edit } from "./Source.js"
-import { LINK, OPTIONS, scan } from "./Syntax.js"
+import type { Edit } from "./Source.ts"
+import { LINK, OPTIONS, scan } from "./Syntax.ts"
 
 const [FROM, DEFAULT] = ["$_from", "$_default"]
 

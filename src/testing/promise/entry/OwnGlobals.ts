@@ -2,8 +2,8 @@
  * The `globalThis` of an entry's process. What it sets there is its own, such as a client that
  * should survive a reload, or the classes that Hono replaces.
  */
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
 
 /** The real globals that some process has set, as they were. */
 const shadowed = new Map<string, PropertyDescriptor | undefined>()

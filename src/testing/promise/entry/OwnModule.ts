@@ -3,11 +3,11 @@
  * functions, and that must affect neither the other processes nor the test.
  */
 import { delimiter, dirname, resolve } from "node:path"
-import * as Assumptions from "../builtins/Assumptions.js"
-import { realProcess } from "../Turns.js"
-import type { Compiler } from "./Compiler.js"
-import type { Found } from "./Resolver.js"
-import { isBuiltin, pathOf } from "./Resolver.js"
+import * as Assumptions from "../builtins/Assumptions.ts"
+import { realProcess } from "../Turns.ts"
+import type { Compiler } from "./Compiler.ts"
+import type { Found } from "./Resolver.ts"
+import { isBuiltin, pathOf } from "./Resolver.ts"
 
 type Module = NodeJS.Module
 

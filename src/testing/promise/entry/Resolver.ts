@@ -3,9 +3,9 @@ import { moduleResolve } from "import-meta-resolve"
 import { existsSync, readFileSync, realpathSync, statSync } from "node:fs"
 import { dirname, isAbsolute, join, resolve, sep } from "node:path"
 import { fileURLToPath, pathToFileURL } from "node:url"
-import { realProcess } from "../Turns.js"
-import type { Esbuild, Kind } from "./Esbuild.js"
-import { isTyped } from "./Esbuild.js"
+import { realProcess } from "../Turns.ts"
+import type { Esbuild, Kind } from "./Esbuild.ts"
+import { isTyped } from "./Esbuild.ts"
 
 /** Not those of Jest, which resolves by its own rules. */
 export const { createRequire: nodeRequire, isBuiltin } = realProcess.getBuiltinModule("node:module")

@@ -3,10 +3,10 @@
  * the network. The guard outlasts the run, because a timer that the loading has started may, too.
  */
 import { AsyncLocalStorage, createHook } from "node:async_hooks"
-import * as SystemTime from "../../../live/SystemTime.js"
-import * as NodeInternals from "../builtins/NodeInternals.js"
-import type { SimProcess } from "../SimProcess.js"
-import * as Turns from "../Turns.js"
+import * as SystemTime from "../../../live/SystemTime.ts"
+import * as NodeInternals from "../builtins/NodeInternals.ts"
+import type { SimProcess } from "../SimProcess.ts"
+import * as Turns from "../Turns.ts"
 
 /**
  * Maximum real time for which simulated time waits for the callbacks that a loading has scheduled.

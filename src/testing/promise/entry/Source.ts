@@ -1,7 +1,7 @@
 /** The text of a file through the steps of its compilation, and the way back to its own places. */
 import { existsSync, readFileSync } from "node:fs"
 import { dirname, resolve } from "node:path"
-import { realProcess } from "../Turns.js"
+import { realProcess } from "../Turns.ts"
 
 /** Jest's version of `node:module` lacks this class. */
 const { SourceMap } = realProcess.getBuiltinModule("node:module")

@@ -5,7 +5,7 @@
 import type * as Ast from "acorn"
 import { parse } from "acorn"
 import { ancestor } from "acorn-walk"
-import type { Edit } from "./Source.js"
+import type { Edit } from "./Source.ts"
 
 /** What stands for `import` as a function, for `import.meta`, and for a `Function` that imports. */
 export const [IMPORT, META, FUNCTION] = ["$_load", "$importMeta", "$Importer"]

@@ -4,16 +4,16 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import { STEP_BYTES } from "../../../../src/base/Steps.js"
-import { Context } from "../../../../src/kv/lua/Context.js"
-import { libraries } from "../../../../src/kv/lua/library/Libraries.js"
-import { NESTING_LIMIT } from "../../../../src/kv/lua/library/Nesting.js"
-import { PATTERN_LIMIT_BYTES } from "../../../../src/kv/lua/library/Pattern.js"
-import * as Lua from "../../../../src/kv/lua/Lua.js"
-import { Meter } from "../../../../src/kv/lua/Meter.js"
-import { IS_LONG } from "../../../Long.js"
-import { contextOf, resultOf } from "../Running.js"
-import { calls, literal, programOf } from "./LibraryCalls.js"
+import { STEP_BYTES } from "../../../../src/base/Steps.ts"
+import { Context } from "../../../../src/kv/lua/Context.ts"
+import { libraries } from "../../../../src/kv/lua/library/Libraries.ts"
+import { NESTING_LIMIT } from "../../../../src/kv/lua/library/Nesting.ts"
+import { PATTERN_LIMIT_BYTES } from "../../../../src/kv/lua/library/Pattern.ts"
+import * as Lua from "../../../../src/kv/lua/Lua.ts"
+import { Meter } from "../../../../src/kv/lua/Meter.ts"
+import { IS_LONG } from "../../../Long.ts"
+import { contextOf, resultOf } from "../Running.ts"
+import { calls, literal, programOf } from "./LibraryCalls.ts"
 
 const environment = Lua.environmentOf(libraries)
 

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../../src/base/PseudoRandom.js"
-import { FieldExpiries } from "../../../../src/kv/types/hash/FieldExpiries.js"
+import * as PseudoRandom from "../../../../src/base/PseudoRandom.ts"
+import { FieldExpiries } from "../../../../src/kv/types/hash/FieldExpiries.ts"
 
 type Entry = readonly [millis: number, place: number]
 

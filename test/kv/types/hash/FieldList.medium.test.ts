@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../../src/base/PseudoRandom.js"
-import { FieldList } from "../../../../src/kv/types/hash/FieldList.js"
-import { PACKED_LIMIT_BYTES } from "../../../../src/kv/types/hash/PackedFields.js"
+import * as PseudoRandom from "../../../../src/base/PseudoRandom.ts"
+import { FieldList } from "../../../../src/kv/types/hash/FieldList.ts"
+import { PACKED_LIMIT_BYTES } from "../../../../src/kv/types/hash/PackedFields.ts"
 
 /** Mostly short ones. Some fill a whole packed run, and some are too long for one. */
 const LENGTHS = [0, 3, 20, 20, 20, 20, 500, PACKED_LIMIT_BYTES / 2, PACKED_LIMIT_BYTES, 70_000]

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as PseudoRandom from "../../../../src/base/PseudoRandom.js"
-import { Hash, ORDERED_LIMIT } from "../../../../src/kv/types/hash/Hash.js"
-import { placeOf } from "../../../../src/kv/values/HashOrderedMap.js"
+import * as PseudoRandom from "../../../../src/base/PseudoRandom.ts"
+import { Hash, ORDERED_LIMIT } from "../../../../src/kv/types/hash/Hash.ts"
+import { placeOf } from "../../../../src/kv/values/HashOrderedMap.ts"
 
 const value = (at: number): Uint8Array => Uint8Array.of(at, at >> 8)
 

@@ -1,9 +1,9 @@
 /** What the comparison with Redis does not reach: long lists, costs and feature levels. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Levels from "../../../../src/contract/Levels.js"
-import { NOT_UNDERSTOOD } from "../../../../src/contract/replies/ErrorTexts.js"
-import { many, readInSteps, workOf } from "../Reading.js"
-import { last, Replica } from "../Replica.js"
+import * as Levels from "../../../../src/contract/Levels.ts"
+import { NOT_UNDERSTOOD } from "../../../../src/contract/replies/ErrorTexts.ts"
+import { many, readInSteps, workOf } from "../Reading.ts"
+import { last, Replica } from "../Replica.ts"
 
 const elements = many(12_000, (at) => at % 3 === 0 ? "x" : `e${at}`)
 

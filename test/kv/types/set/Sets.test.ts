@@ -1,10 +1,10 @@
 /** What the comparison with Redis does not reach: large sets, orders, chance and costs. */
 import { describe, expect, it } from "@effect/vitest"
-import { INTSET_LIMIT } from "../../../../src/kv/types/set/Sets.js"
-import { placeOf } from "../../../../src/kv/values/HashOrderedMap.js"
-import { many, readInSteps, workOf } from "../Reading.js"
-import type { Shown } from "../Replica.js"
-import { last, Replica } from "../Replica.js"
+import { INTSET_LIMIT } from "../../../../src/kv/types/set/Sets.ts"
+import { placeOf } from "../../../../src/kv/values/HashOrderedMap.ts"
+import { many, readInSteps, workOf } from "../Reading.ts"
+import type { Shown } from "../Replica.ts"
+import { last, Replica } from "../Replica.ts"
 
 const multiples = (factor: number) => many(6_000 / factor, (at) => `m${factor * at}`)
 const [one, two, three] = [multiples(1), multiples(2), multiples(3)]

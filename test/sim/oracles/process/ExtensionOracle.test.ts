@@ -1,9 +1,9 @@
 import { expect, it } from "@effect/vitest"
-import type { Event } from "../../../../src/raft/Event.js"
-import { defaultLimits } from "../../../../src/raft/Limits.js"
-import * as Raft from "../../../../src/raft/Raft.js"
-import * as ExtensionOracle from "../../../../src/sim/oracles/process/ExtensionOracle.js"
-import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.js"
+import type { Event } from "../../../../src/raft/Event.ts"
+import { defaultLimits } from "../../../../src/raft/Limits.ts"
+import * as Raft from "../../../../src/raft/Raft.ts"
+import * as ExtensionOracle from "../../../../src/sim/oracles/process/ExtensionOracle.ts"
+import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.ts"
 import {
   accepted,
   dataArrived,
@@ -14,8 +14,8 @@ import {
   run,
   tick,
   transfer
-} from "../../../raft/Fixtures.js"
-import * as Scenarios from "../../Scenarios.js"
+} from "../../../raft/Fixtures.ts"
+import * as Scenarios from "../../Scenarios.ts"
 
 /** A core that always believes that n2 makes progress. */
 const credulous: typeof Raft.step = (state, event) => {

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
-import { Sender } from "../../../../src/node/requests/Sender.js"
-import { PendingWritesOracle } from "../../../../src/sim/oracles/process/PendingWritesOracle.js"
+import { Sender } from "../../../../src/node/requests/Sender.ts"
+import { PendingWritesOracle } from "../../../../src/sim/oracles/process/PendingWritesOracle.ts"
 
 it.each([
   ["a closed connection", { hasEnded: true }, "Done", ["pipeline-order"]],

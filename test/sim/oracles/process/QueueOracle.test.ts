@@ -1,6 +1,6 @@
 import { expect, it } from "@effect/vitest"
-import { QueueOracle } from "../../../../src/sim/oracles/process/QueueOracle.js"
-import { follower, leader, tick } from "../../../raft/Fixtures.js"
+import { QueueOracle } from "../../../../src/sim/oracles/process/QueueOracle.ts"
+import { follower, leader, tick } from "../../../raft/Fixtures.ts"
 
 it.each([
   ["a lease was wanted at that tick", true, leader(), 8, []],

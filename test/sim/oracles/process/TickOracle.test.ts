@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Raft from "../../../../src/raft/Raft.js"
-import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.js"
-import { TickOracle } from "../../../../src/sim/oracles/process/TickOracle.js"
-import { node } from "../../../raft/Fixtures.js"
+import * as Raft from "../../../../src/raft/Raft.ts"
+import * as StepOracle from "../../../../src/sim/oracles/process/StepOracle.ts"
+import { TickOracle } from "../../../../src/sim/oracles/process/TickOracle.ts"
+import { node } from "../../../raft/Fixtures.ts"
 
 /** The violations of a node that counts these ticks at these true times. */
 const violations = (

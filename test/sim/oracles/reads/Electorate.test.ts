@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import * as Configurations from "../../../../src/raft/Configuration.js"
-import * as Entry from "../../../../src/raft/Entry.js"
-import * as State from "../../../../src/raft/State.js"
-import * as Electorate from "../../../../src/sim/oracles/reads/Electorate.js"
+import * as Configurations from "../../../../src/raft/Configuration.ts"
+import * as Entry from "../../../../src/raft/Entry.ts"
+import * as State from "../../../../src/raft/State.ts"
+import * as Electorate from "../../../../src/sim/oracles/reads/Electorate.ts"
 
 const TIMEOUT_TICKS = 10
 

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
-import * as FeatureLevel from "../../../../src/raft/FeatureLevel.js"
-import { application as cache } from "../../../../src/sim/cache/CacheApplication.js"
-import type { Fault } from "../../../../src/sim/faults/Scenario.js"
-import * as Replay from "../../../../src/sim/report/Replay.js"
-import * as Simulation from "../../../../src/sim/Simulation.js"
-import * as Scenarios from "../../Scenarios.js"
+import * as FeatureLevel from "../../../../src/raft/FeatureLevel.ts"
+import { application as cache } from "../../../../src/sim/cache/CacheApplication.ts"
+import type { Fault } from "../../../../src/sim/faults/Scenario.ts"
+import * as Replay from "../../../../src/sim/report/Replay.ts"
+import * as Simulation from "../../../../src/sim/Simulation.ts"
+import * as Scenarios from "../../Scenarios.ts"
 
 const FROM_MICROS = 1_500_000
 const GAP_MICROS = 50_000

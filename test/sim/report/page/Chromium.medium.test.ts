@@ -1,8 +1,8 @@
 /** What happy-dom cannot show: the Content-Security-Policy, the layout and the canvas. */
 import { assert, it } from "@effect/vitest"
-import * as TracePage from "../../../../src/sim/report/TracePage.js"
-import * as Chromium from "../../../Chromium.js"
-import * as SyntheticTrace from "../SyntheticTrace.js"
+import * as TracePage from "../../../../src/sim/report/TracePage.ts"
+import * as Chromium from "../../../Chromium.ts"
+import * as SyntheticTrace from "../SyntheticTrace.ts"
 
 const textOf = (id: string) => `document.getElementById("${id}").textContent`
 

@@ -1,11 +1,11 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import type { TraceEvent } from "../../../../src/sim/engine/Trace.js"
-import type { Report } from "../../../../src/sim/report/Report.js"
-import * as TracePage from "../../../../src/sim/report/TracePage.js"
-import * as Simulation from "../../../../src/sim/Simulation.js"
-import * as Scenarios from "../../Scenarios.js"
-import * as SyntheticTrace from "../SyntheticTrace.js"
-import * as Browser from "./Browser.js"
+import type { TraceEvent } from "../../../../src/sim/engine/Trace.ts"
+import type { Report } from "../../../../src/sim/report/Report.ts"
+import * as TracePage from "../../../../src/sim/report/TracePage.ts"
+import * as Simulation from "../../../../src/sim/Simulation.ts"
+import * as Scenarios from "../../Scenarios.ts"
+import * as SyntheticTrace from "../SyntheticTrace.ts"
+import * as Browser from "./Browser.ts"
 
 let page: Browser.Page
 

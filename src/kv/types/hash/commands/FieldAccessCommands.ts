@@ -3,28 +3,28 @@
  * https://redis.io/docs/latest/commands/hsetex. Arguments, replies and errors are those of Redis
  * 8.0.
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import * as Levels from "../../../../contract/Levels.js"
-import { tooLong } from "../../../../contract/replies/Reply.js"
-import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
-import type { Context, DataCommand } from "../../../commands/DataCommand.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import * as Levels from "../../../../contract/Levels.ts"
+import { tooLong } from "../../../../contract/replies/Reply.ts"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.ts"
+import type { Context, DataCommand } from "../../../commands/DataCommand.ts"
 import {
   bulkOrNil,
   entriesOf,
   ofLimit,
   quotableAtEnd,
   READS_AND_CHANGES
-} from "../../../commands/DataCommand.js"
-import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
-import { NEVER } from "../FieldValue.js"
-import type { Hash } from "../Hash.js"
-import { hashes } from "../Hashes.js"
-import type { FieldEvent } from "./FieldExpiryCommands.js"
-import { changeEach, firstField, momentOf, NO_COUNT } from "./FieldExpiryCommands.js"
-import { toHash } from "./HashCommands.js"
-import { fieldAt, fieldOf } from "./HashReads.js"
+} from "../../../commands/DataCommand.ts"
+import * as ExpiryOptions from "../../../commands/ExpiryOptions.ts"
+import { NEVER } from "../FieldValue.ts"
+import type { Hash } from "../Hash.ts"
+import { hashes } from "../Hashes.ts"
+import type { FieldEvent } from "./FieldExpiryCommands.ts"
+import { changeEach, firstField, momentOf, NO_COUNT } from "./FieldExpiryCommands.ts"
+import { toHash } from "./HashCommands.ts"
+import { fieldAt, fieldOf } from "./HashReads.ts"
 
 const TWO_CONDITIONS = "ERR Only one of FXX or FNX arguments can be specified"
 const TWO_TTLS = "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified"

@@ -2,21 +2,21 @@
  * The commands on lists: https://redis.io/docs/latest/commands/?group=list. Arguments, options,
  * replies and errors are those of Redis 7.0.
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import { inParts } from "../../../../base/Steps.js"
-import * as Levels from "../../../../contract/Levels.js"
-import { keyAt } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import { little } from "../../../commands/CommandCost.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
-import { entriesOf, LOOKS, NOT_AN_INTEGER } from "../../../commands/DataCommand.js"
-import * as Items from "../../../commands/Items.js"
-import * as LargeWrites from "../../../commands/LargeWrites.js"
-import { Tree } from "../../../values/Tree.js"
-import { lists } from "../Lists.js"
-import type { End } from "./ListPops.js"
-import * as ListPops from "./ListPops.js"
-import * as ListSearches from "./ListSearches.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import { inParts } from "../../../../base/Steps.ts"
+import * as Levels from "../../../../contract/Levels.ts"
+import { keyAt } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import { little } from "../../../commands/CommandCost.ts"
+import type { DataCommand, Run } from "../../../commands/DataCommand.ts"
+import { entriesOf, LOOKS, NOT_AN_INTEGER } from "../../../commands/DataCommand.ts"
+import * as Items from "../../../commands/Items.ts"
+import * as LargeWrites from "../../../commands/LargeWrites.ts"
+import { Tree } from "../../../values/Tree.ts"
+import { lists } from "../Lists.ts"
+import type { End } from "./ListPops.ts"
+import * as ListPops from "./ListPops.ts"
+import * as ListSearches from "./ListSearches.ts"
 
 const push = (end: End, creates: boolean): Run =>
   Items.writing(lists, (list, words, { index, reply, store }) => {

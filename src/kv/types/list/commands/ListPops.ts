@@ -2,17 +2,17 @@
  * The commands that take elements from an end of a list: LPOP, LMPOP, LMOVE and their relatives.
  * The blocking ones do not wait here, but describe what they wait for (commands/Wait.ts).
  */
-import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import * as Key from "../../../../contract/Key.js"
-import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import type { Context, Run } from "../../../commands/DataCommand.js"
-import { access, collectionIn, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
-import * as Items from "../../../commands/Items.js"
-import * as Wait from "../../../commands/Wait.js"
-import type { Tree } from "../../../values/Tree.js"
-import { lists } from "../Lists.js"
+import type { Steps } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import * as Key from "../../../../contract/Key.ts"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import type { Context, Run } from "../../../commands/DataCommand.ts"
+import { access, collectionIn, SYNTAX_ERROR } from "../../../commands/DataCommand.ts"
+import * as Items from "../../../commands/Items.ts"
+import * as Wait from "../../../commands/Wait.ts"
+import type { Tree } from "../../../values/Tree.ts"
+import { lists } from "../Lists.ts"
 
 /** An end of a list, as the first letter of the commands and events for that end. */
 export type End = "l" | "r"

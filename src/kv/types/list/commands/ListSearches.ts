@@ -2,17 +2,17 @@
  * The commands that search a list for an element: LPOS, LREM and LINSERT. A long list is searched
  * in steps (base/Steps.ts).
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import type { Steps } from "../../../../base/Steps.js"
-import { STEP_BYTES } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import type { Context, Run } from "../../../commands/DataCommand.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
-import * as Items from "../../../commands/Items.js"
-import type { Tree } from "../../../values/Tree.js"
-import { lists } from "../Lists.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import type { Steps } from "../../../../base/Steps.ts"
+import { STEP_BYTES } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import type { Context, Run } from "../../../commands/DataCommand.ts"
+import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.ts"
+import * as Items from "../../../commands/Items.ts"
+import type { Tree } from "../../../values/Tree.ts"
+import { lists } from "../Lists.ts"
 
 /** The cost of passing an element (commands/CommandCost.ts), besides comparing its bytes. */
 export const PASS_BYTES = 16

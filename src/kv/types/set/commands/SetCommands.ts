@@ -2,14 +2,14 @@
  * The commands on sets: https://redis.io/docs/latest/commands/?group=set. Arguments, options,
  * replies and errors are those of Redis 7.0.
  */
-import * as PseudoRandom from "../../../../base/PseudoRandom.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Key } from "../../../../contract/Key.js"
-import * as Levels from "../../../../contract/Levels.js"
-import { keyAt } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as PseudoRandom from "../../../../base/PseudoRandom.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import * as Levels from "../../../../contract/Levels.ts"
+import { keyAt } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   access,
   collectionIn,
@@ -20,20 +20,20 @@ import {
   SYNTAX_ERROR,
   UNCERTAIN,
   UNORDERED
-} from "../../../commands/DataCommand.js"
-import * as Growth from "../../../commands/Growth.js"
-import * as Items from "../../../commands/Items.js"
-import * as LargeWrites from "../../../commands/LargeWrites.js"
-import * as MemberReads from "../../../commands/MemberReads.js"
-import * as Sampling from "../../../commands/Sampling.js"
-import * as Scanning from "../../../commands/Scanning.js"
-import type { Database } from "../../../store/Database.js"
-import type { Members } from "../../../values/Members.js"
-import type { Tree } from "../../../values/Tree.js"
-import { workOf } from "../../../values/TreeType.js"
-import { sets } from "../Sets.js"
-import * as SetAlgebra from "./SetAlgebra.js"
-import { formatOf, replyAll, writeMember } from "./SetReplies.js"
+} from "../../../commands/DataCommand.ts"
+import * as Growth from "../../../commands/Growth.ts"
+import * as Items from "../../../commands/Items.ts"
+import * as LargeWrites from "../../../commands/LargeWrites.ts"
+import * as MemberReads from "../../../commands/MemberReads.ts"
+import * as Sampling from "../../../commands/Sampling.ts"
+import * as Scanning from "../../../commands/Scanning.ts"
+import type { Database } from "../../../store/Database.ts"
+import type { Members } from "../../../values/Members.ts"
+import type { Tree } from "../../../values/Tree.ts"
+import { workOf } from "../../../values/TreeType.ts"
+import { sets } from "../Sets.ts"
+import * as SetAlgebra from "./SetAlgebra.ts"
+import { formatOf, replyAll, writeMember } from "./SetReplies.ts"
 
 const addAll = (key: Key, words: Words, { index, store }: Context): number => {
   let added = 0

@@ -1,12 +1,12 @@
 /** Replies with members of a set. */
-import type { Steps } from "../../../../base/Steps.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import type { Context } from "../../../commands/DataCommand.js"
-import * as Items from "../../../commands/Items.js"
-import { partOf } from "../../../values/Leaf.js"
-import { PLACE_BYTES } from "../../../values/Members.js"
-import type { Tree } from "../../../values/Tree.js"
-import { integersIn } from "../Sets.js"
+import type { Steps } from "../../../../base/Steps.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import type { Context } from "../../../commands/DataCommand.ts"
+import * as Items from "../../../commands/Items.ts"
+import { partOf } from "../../../values/Leaf.ts"
+import { PLACE_BYTES } from "../../../values/Members.ts"
+import type { Tree } from "../../../values/Tree.ts"
+import { integersIn } from "../Sets.ts"
 
 export const writeMember = (item: Uint8Array, reply: Reply): void =>
   reply.bulk(partOf(item, PLACE_BYTES, item.length))

@@ -1,16 +1,16 @@
 /** What the commands on consumer groups share: finding and changing a group, and their costs. */
-import * as Latin1 from "../../../../base/bytes/Latin1.js"
-import type { StepsTo } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Key } from "../../../../contract/Key.js"
-import { keyAt, quotable } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import type { Context } from "../../../commands/DataCommand.js"
-import type { Database } from "../../../store/Database.js"
-import type { Group } from "../Group.js"
-import type { Entry, Stream } from "../Stream.js"
-import { streams } from "../Stream.js"
-import { changeEach, costAt, lookUpStream, NAME_TOO_LONG, nameOf } from "./StreamAccess.js"
+import * as Latin1 from "../../../../base/bytes/Latin1.ts"
+import type { StepsTo } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import { keyAt, quotable } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import type { Context } from "../../../commands/DataCommand.ts"
+import type { Database } from "../../../store/Database.ts"
+import type { Group } from "../Group.ts"
+import type { Entry, Stream } from "../Stream.ts"
+import { streams } from "../Stream.ts"
+import { changeEach, costAt, lookUpStream, NAME_TOO_LONG, nameOf } from "./StreamAccess.ts"
 
 const quoted = (text: string): string => `'${quotable(Latin1.encode(text), text.length)}'`
 

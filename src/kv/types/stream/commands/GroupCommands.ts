@@ -1,18 +1,18 @@
 /** The subcommands of XGROUP, which create and remove consumer groups and their consumers. */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import * as CommandCost from "../../../commands/CommandCost.js"
-import type { Context, Run } from "../../../commands/DataCommand.js"
-import { NOT_AN_INTEGER, subcommandSyntaxError } from "../../../commands/DataCommand.js"
-import * as LargeWrites from "../../../commands/LargeWrites.js"
-import type { Database } from "../../../store/Database.js"
-import { UNKNOWN } from "../Group.js"
-import { streams } from "../Stream.js"
-import * as StreamId from "../StreamId.js"
-import type { Found } from "./GroupAccess.js"
-import { changeGroup, groupCostAt, noGroup, see } from "./GroupAccess.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import type { Steps } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import * as CommandCost from "../../../commands/CommandCost.ts"
+import type { Context, Run } from "../../../commands/DataCommand.ts"
+import { NOT_AN_INTEGER, subcommandSyntaxError } from "../../../commands/DataCommand.ts"
+import * as LargeWrites from "../../../commands/LargeWrites.ts"
+import type { Database } from "../../../store/Database.ts"
+import { UNKNOWN } from "../Group.ts"
+import { streams } from "../Stream.ts"
+import * as StreamId from "../StreamId.ts"
+import type { Found } from "./GroupAccess.ts"
+import { changeGroup, groupCostAt, noGroup, see } from "./GroupAccess.ts"
 import {
   accessStream,
   CHANGED_AT_ONCE,
@@ -23,7 +23,7 @@ import {
   nameOf,
   parsed,
   write
-} from "./StreamAccess.js"
+} from "./StreamAccess.ts"
 
 const KEY_REQUIRED = "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE " +
   "you may want to use the MKSTREAM option to create an empty stream automatically."

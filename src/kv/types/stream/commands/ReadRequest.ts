@@ -1,13 +1,13 @@
 /** The arguments of XREAD and XREADGROUP. */
-import type { Words } from "../../../../contract/Command.js"
-import type { Key } from "../../../../contract/Key.js"
-import * as Levels from "../../../../contract/Levels.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { Context } from "../../../commands/DataCommand.js"
-import { NOT_AN_INTEGER, quotableAtEnd, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
-import { timeoutOfMillis } from "../../../commands/Wait.js"
-import type { Id } from "../StreamId.js"
-import * as StreamId from "../StreamId.js"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import * as Levels from "../../../../contract/Levels.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { Context } from "../../../commands/DataCommand.ts"
+import { NOT_AN_INTEGER, quotableAtEnd, SYNTAX_ERROR } from "../../../commands/DataCommand.ts"
+import { timeoutOfMillis } from "../../../commands/Wait.ts"
+import type { Id } from "../StreamId.ts"
+import * as StreamId from "../StreamId.ts"
 import {
   countOf,
   INVALID_ID,
@@ -15,7 +15,7 @@ import {
   NAMED_LIMIT,
   nameOf,
   TOO_MANY_STREAMS
-} from "./StreamAccess.js"
+} from "./StreamAccess.ts"
 
 export interface Source {
   readonly key: Key

@@ -1,13 +1,13 @@
 /** What the commands on streams share: their arguments, finding a stream, and their replies. */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import * as Latin1 from "../../../../base/bytes/Latin1.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Key } from "../../../../contract/Key.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import type { Context, Run } from "../../../commands/DataCommand.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import * as Latin1 from "../../../../base/bytes/Latin1.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import type { Context, Run } from "../../../commands/DataCommand.ts"
 import {
   access,
   collectionIn,
@@ -15,14 +15,14 @@ import {
   lookUp,
   ofLimit,
   WRONG_TYPE
-} from "../../../commands/DataCommand.js"
-import type { Database } from "../../../store/Database.js"
-import type { Entry, Stream } from "../Stream.js"
-import { streams } from "../Stream.js"
-import type { Id } from "../StreamId.js"
-import * as StreamId from "../StreamId.js"
-import type { Span } from "../Tuples.js"
-import { NAME_LIMIT_BYTES } from "../Tuples.js"
+} from "../../../commands/DataCommand.ts"
+import type { Database } from "../../../store/Database.ts"
+import type { Entry, Stream } from "../Stream.ts"
+import { streams } from "../Stream.ts"
+import type { Id } from "../StreamId.ts"
+import * as StreamId from "../StreamId.ts"
+import type { Span } from "../Tuples.ts"
+import { NAME_LIMIT_BYTES } from "../Tuples.ts"
 
 export const INVALID_ID = "ERR Invalid stream ID specified as stream command argument"
 export const NO_SUCH_KEY = "ERR no such key"

@@ -1,13 +1,13 @@
 /** All commands on streams: https://redis.io/docs/latest/commands/?group=stream. */
-import * as Levels from "../../../../contract/Levels.js"
-import type { DataCommand } from "../../../commands/DataCommand.js"
-import * as ClaimCommands from "./ClaimCommands.js"
-import * as DeliveryCommands from "./DeliveryCommands.js"
-import * as GroupCommands from "./GroupCommands.js"
-import * as InfoCommands from "./InfoCommands.js"
-import * as PendingCommand from "./PendingCommand.js"
-import * as StreamReads from "./StreamReads.js"
-import * as StreamWrites from "./StreamWrites.js"
+import * as Levels from "../../../../contract/Levels.ts"
+import type { DataCommand } from "../../../commands/DataCommand.ts"
+import * as ClaimCommands from "./ClaimCommands.ts"
+import * as DeliveryCommands from "./DeliveryCommands.ts"
+import * as GroupCommands from "./GroupCommands.ts"
+import * as InfoCommands from "./InfoCommands.ts"
+import * as PendingCommand from "./PendingCommand.ts"
+import * as StreamReads from "./StreamReads.ts"
+import * as StreamWrites from "./StreamWrites.ts"
 
 export const commands: ReadonlyArray<DataCommand> = [
   ...StreamWrites.commands,

@@ -1,22 +1,22 @@
 /** The commands that read the entries of streams: XLEN, XRANGE, XREVRANGE and XREAD. */
-import * as Latin1 from "../../../../base/bytes/Latin1.js"
-import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Key } from "../../../../contract/Key.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import { tooLong } from "../../../../contract/replies/Reply.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
-import { LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
-import type { Waits } from "../../../commands/Wait.js"
-import type { Database } from "../../../store/Database.js"
-import type { Entry, Stream } from "../Stream.js"
-import { streams } from "../Stream.js"
-import type { Id } from "../StreamId.js"
-import * as StreamId from "../StreamId.js"
-import type { Span } from "../Tuples.js"
-import * as ReadRequest from "./ReadRequest.js"
+import * as Latin1 from "../../../../base/bytes/Latin1.ts"
+import type { Steps } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import { tooLong } from "../../../../contract/replies/Reply.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import type { DataCommand, Run } from "../../../commands/DataCommand.ts"
+import { LOOKS, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.ts"
+import type { Waits } from "../../../commands/Wait.ts"
+import type { Database } from "../../../store/Database.ts"
+import type { Entry, Stream } from "../Stream.ts"
+import { streams } from "../Stream.ts"
+import type { Id } from "../StreamId.ts"
+import * as StreamId from "../StreamId.ts"
+import type { Span } from "../Tuples.ts"
+import * as ReadRequest from "./ReadRequest.ts"
 import {
   costAt,
   countOf,
@@ -26,7 +26,7 @@ import {
   peek,
   read,
   replyEntries
-} from "./StreamAccess.js"
+} from "./StreamAccess.ts"
 
 const length: Run = (words, context) => {
   const stream = lookUpStream(context, keyAt(words, 1))

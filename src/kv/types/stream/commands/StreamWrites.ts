@@ -1,15 +1,15 @@
 /** The commands that change the entries of a stream: XADD, XTRIM, XDEL and XSETID. */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
-import * as CommandCost from "../../../commands/CommandCost.js"
-import type { Context } from "../../../commands/DataCommand.js"
-import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.js"
-import type { History, Stream } from "../Stream.js"
-import { streams } from "../Stream.js"
-import type { Id } from "../StreamId.js"
-import * as StreamId from "../StreamId.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import type { Steps } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.ts"
+import * as CommandCost from "../../../commands/CommandCost.ts"
+import type { Context } from "../../../commands/DataCommand.ts"
+import { NOT_AN_INTEGER, SYNTAX_ERROR, UNCERTAIN } from "../../../commands/DataCommand.ts"
+import type { History, Stream } from "../Stream.ts"
+import { streams } from "../Stream.ts"
+import type { Id } from "../StreamId.ts"
+import * as StreamId from "../StreamId.ts"
 import {
   accessStream,
   changeEach,
@@ -19,7 +19,7 @@ import {
   parsed,
   replyId,
   write
-} from "./StreamAccess.js"
+} from "./StreamAccess.ts"
 
 /** The options of XTRIM, and those of XADD. */
 interface Options {

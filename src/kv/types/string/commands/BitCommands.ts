@@ -2,15 +2,15 @@
  * Commands that treat strings as arrays of bits, the most significant bit of each byte first, as in
  * Redis 7.0: https://redis.io/docs/latest/commands/?group=bitmap
  */
-import * as Bits from "../../../../base/bytes/Bits.js"
-import * as Integer from "../../../../base/bytes/Integer.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import * as CommandCost from "../../../commands/CommandCost.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Bits from "../../../../base/bytes/Bits.ts"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import * as CommandCost from "../../../commands/CommandCost.ts"
+import type { DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   entriesOf,
   erase,
@@ -21,8 +21,8 @@ import {
   READS_VALUE,
   SYNTAX_ERROR,
   WRONG_TYPE
-} from "../../../commands/DataCommand.js"
-import * as Growth from "../../../commands/Growth.js"
+} from "../../../commands/DataCommand.ts"
+import * as Growth from "../../../commands/Growth.ts"
 import {
   accessOfFields,
   BAD_OFFSET,
@@ -30,7 +30,7 @@ import {
   fieldEndOf,
   fieldOperations,
   readFields
-} from "./BitFields.js"
+} from "./BitFields.ts"
 import {
   borrowString,
   isNoString,
@@ -39,7 +39,7 @@ import {
   readString,
   REDIS_LIMIT_BYTES,
   toEdit
-} from "./StringAccess.js"
+} from "./StringAccess.ts"
 
 const BAD_BIT = "ERR bit is not an integer or out of range"
 

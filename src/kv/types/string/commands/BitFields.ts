@@ -1,12 +1,12 @@
 /** BITFIELD and BITFIELD_RO, which treat parts of a string as integers of up to 64 bits. */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import * as Latin1 from "../../../../base/bytes/Latin1.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { Run } from "../../../commands/DataCommand.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import * as Latin1 from "../../../../base/bytes/Latin1.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { VALUE_LIMIT_BYTES } from "../../../../contract/Command.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { Run } from "../../../commands/DataCommand.ts"
 import {
   lookUp,
   NOT_AN_INTEGER,
@@ -15,9 +15,9 @@ import {
   READS_VALUE,
   SYNTAX_ERROR,
   WRONG_TYPE
-} from "../../../commands/DataCommand.js"
-import type { Span } from "../../../store/Undo.js"
-import { isNoString, lengthOf, readInSteps, REDIS_LIMIT_BYTES, stringIn } from "./StringAccess.js"
+} from "../../../commands/DataCommand.ts"
+import type { Span } from "../../../store/Undo.ts"
+import { isNoString, lengthOf, readInSteps, REDIS_LIMIT_BYTES, stringIn } from "./StringAccess.ts"
 
 export const BAD_OFFSET = "ERR bit offset is not an integer or out of range"
 

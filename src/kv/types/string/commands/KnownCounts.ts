@@ -2,10 +2,10 @@
  * The counts of HyperLogLogs that this replica has computed. Redis writes a count into the string,
  * which a read may not do here. No reply or cost depends on what is known.
  */
-import type { Integer } from "../../../../base/bytes/Integer.js"
-import type { Key } from "../../../../contract/Key.js"
-import type { Context } from "../../../commands/DataCommand.js"
-import type { KeysView } from "../../../store/KeysView.js"
+import type { Integer } from "../../../../base/bytes/Integer.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import type { Context } from "../../../commands/DataCommand.ts"
+import type { KeysView } from "../../../store/KeysView.ts"
 
 /** Maximum number of keys that are remembered for each database. */
 const KEYS_LIMIT = 1024

@@ -2,15 +2,15 @@
  * LCS, the longest common subsequence of two strings, as in Redis 7.0:
  * https://redis.io/docs/latest/commands/lcs
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type * as CommandCost from "../../../commands/CommandCost.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
-import { entriesOf, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
-import { readString } from "./StringAccess.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type * as CommandCost from "../../../commands/CommandCost.ts"
+import type { DataCommand, Run } from "../../../commands/DataCommand.ts"
+import { entriesOf, NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../commands/DataCommand.ts"
+import { readString } from "./StringAccess.ts"
 
 /**
  * Maximum number of cells in the table of LCS lengths, which has one cell for each pair of

@@ -2,13 +2,13 @@
  * INCR and its relatives, https://redis.io/docs/latest/commands/incr. They add to a decimal number
  * in a string.
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import * as Latin1 from "../../../../base/bytes/Latin1.js"
-import * as LongDouble from "../../../../base/bytes/LongDouble.js"
-import type { Key } from "../../../../contract/Key.js"
-import { keyAt } from "../../../../contract/Words.js"
-import { ofSum } from "../../../commands/CommandCost.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import * as Latin1 from "../../../../base/bytes/Latin1.ts"
+import * as LongDouble from "../../../../base/bytes/LongDouble.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import { keyAt } from "../../../../contract/Words.ts"
+import { ofSum } from "../../../commands/CommandCost.ts"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   entriesOf,
   INFINITE,
@@ -16,8 +16,8 @@ import {
   NOT_AN_INTEGER,
   OVERFLOW,
   READS_AND_CHANGES
-} from "../../../commands/DataCommand.js"
-import { peek, stringAt } from "./StringAccess.js"
+} from "../../../commands/DataCommand.ts"
+import { peek, stringAt } from "./StringAccess.ts"
 
 const increment = (context: Context, key: Key, by: Integer.Integer): void => {
   const { index, reply, store } = context

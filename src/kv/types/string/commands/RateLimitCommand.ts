@@ -3,17 +3,17 @@
  * limit in one log entry and by the log's clock, so concurrent requests never conflict. The two
  * algorithms are those of Effect's `RateLimiter`.
  */
-import * as Latin1 from "../../../../base/bytes/Latin1.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Latin1 from "../../../../base/bytes/Latin1.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   entriesOf,
   erase,
   NOT_A_FLOAT,
   READS_AND_CHANGES,
   SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
-import { stringAt } from "./StringAccess.js"
+} from "../../../commands/DataCommand.ts"
+import { stringAt } from "./StringAccess.ts"
 
 const FEATURE_LEVEL = 6
 

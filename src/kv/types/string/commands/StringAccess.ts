@@ -1,12 +1,12 @@
 /** How commands read and set the string at a key, and what that costs (commands/CommandCost.ts). */
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import * as Key from "../../../../contract/Key.js"
-import type { Context } from "../../../commands/DataCommand.js"
-import { access, lookUp, WRONG_TYPE } from "../../../commands/DataCommand.js"
-import type { Database } from "../../../store/Database.js"
-import type { KeyRecord } from "../../../store/KeyRecord.js"
-import { strings } from "../Strings.js"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import * as Key from "../../../../contract/Key.ts"
+import type { Context } from "../../../commands/DataCommand.ts"
+import { access, lookUp, WRONG_TYPE } from "../../../commands/DataCommand.ts"
+import type { Database } from "../../../store/Database.ts"
+import type { KeyRecord } from "../../../store/KeyRecord.ts"
+import { strings } from "../Strings.ts"
 
 /** The longest string of Redis. Up to here, only a limit of ours refuses a write. */
 export const REDIS_LIMIT_BYTES = 512 * 1024 * 1024

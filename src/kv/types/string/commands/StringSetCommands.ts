@@ -3,14 +3,14 @@
  * replies and errors are those of Redis 7.0, https://redis.io/docs/latest/commands/set. DELEX and
  * the conditions IFEQ and IFNE are those of Redis 8.4, DELIFEQ and MSETEX those of Valkey 9.1.
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import { inParts } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Key } from "../../../../contract/Key.js"
-import * as Levels from "../../../../contract/Levels.js"
-import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
-import * as CommandCost from "../../../commands/CommandCost.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import { inParts } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import * as Levels from "../../../../contract/Levels.ts"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.ts"
+import * as CommandCost from "../../../commands/CommandCost.ts"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   access,
   bulkOrNil,
@@ -22,11 +22,11 @@ import {
   READS_AND_CHANGES,
   SYNTAX_ERROR,
   WRONG_TYPE
-} from "../../../commands/DataCommand.js"
-import * as ExpiryOptions from "../../../commands/ExpiryOptions.js"
-import { andThen } from "../../../commands/Items.js"
-import { isString } from "../../Types.js"
-import { put, stringAt } from "./StringAccess.js"
+} from "../../../commands/DataCommand.ts"
+import * as ExpiryOptions from "../../../commands/ExpiryOptions.ts"
+import { andThen } from "../../../commands/Items.ts"
+import { isString } from "../../Types.ts"
+import { put, stringAt } from "./StringAccess.ts"
 
 const NOTHING = new Uint8Array(0)
 

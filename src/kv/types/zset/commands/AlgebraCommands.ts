@@ -2,13 +2,13 @@
  * Unions, intersections and differences of sorted sets. A key may also hold a set, whose members
  * then have the score 1. Arguments, replies and errors are those of Redis 7.0.
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import { indexesOf } from "../../../../contract/KeyPositions.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { CommandCost } from "../../../commands/CommandCost.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { indexesOf } from "../../../../contract/KeyPositions.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { CommandCost } from "../../../commands/CommandCost.ts"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   lookUp,
   NOT_AN_INTEGER,
@@ -16,17 +16,17 @@ import {
   READS_VALUE,
   SYNTAX_ERROR,
   WRONG_TYPE
-} from "../../../commands/DataCommand.js"
-import { onFrozen } from "../../../commands/FrozenSteps.js"
-import * as Growth from "../../../commands/Growth.js"
-import * as Items from "../../../commands/Items.js"
-import * as LargeWrites from "../../../commands/LargeWrites.js"
-import type { KeyRecord } from "../../../store/KeyRecord.js"
-import type { Members } from "../../../values/Members.js"
-import { MemberSet } from "../../../values/Members.js"
-import { scoreIn, SortedSet } from "../SortedSet.js"
-import * as Access from "./SortedSetAccess.js"
-import { MEMBER_BYTES, read, write } from "./SortedSetAccess.js"
+} from "../../../commands/DataCommand.ts"
+import { onFrozen } from "../../../commands/FrozenSteps.ts"
+import * as Growth from "../../../commands/Growth.ts"
+import * as Items from "../../../commands/Items.ts"
+import * as LargeWrites from "../../../commands/LargeWrites.ts"
+import type { KeyRecord } from "../../../store/KeyRecord.ts"
+import type { Members } from "../../../values/Members.ts"
+import { MemberSet } from "../../../values/Members.ts"
+import { scoreIn, SortedSet } from "../SortedSet.ts"
+import * as Access from "./SortedSetAccess.ts"
+import { MEMBER_BYTES, read, write } from "./SortedSetAccess.ts"
 
 type Operation = "union" | "inter" | "diff"
 

@@ -2,21 +2,21 @@
  * Parses the arguments of geo commands. Each function returns the error to reply if they are wrong,
  * and of several errors the one that Redis 7.0 finds first.
  */
-import * as Double from "../../../../base/bytes/Double.js"
-import * as Integer from "../../../../base/bytes/Integer.js"
-import type { Words } from "../../../../contract/Command.js"
-import { matches } from "../../../../contract/Words.js"
+import * as Double from "../../../../base/bytes/Double.ts"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { matches } from "../../../../contract/Words.ts"
 import {
   NOT_A_FLOAT,
   NOT_AN_INTEGER,
   quotableAtEnd,
   SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
-import type { Shape } from "../GeoArea.js"
-import type { Position } from "../Geohash.js"
-import * as Geohash from "../Geohash.js"
-import type { SortedSet } from "../SortedSet.js"
-import { scoreOf } from "./SortedSetAccess.js"
+} from "../../../commands/DataCommand.ts"
+import type { Shape } from "../GeoArea.ts"
+import type { Position } from "../Geohash.ts"
+import * as Geohash from "../Geohash.ts"
+import type { SortedSet } from "../SortedSet.ts"
+import { scoreOf } from "./SortedSetAccess.ts"
 
 const UNITS = [["m", 1], ["km", 1000], ["ft", 0.3048], ["mi", 1609.34]] as const
 

@@ -1,12 +1,12 @@
 /** The three ways in which a request names a range of a sorted set: by ranks, scores or members. */
-import * as Double from "../../../../base/bytes/Double.js"
-import type { Words } from "../../../../contract/Command.js"
-import * as Levels from "../../../../contract/Levels.js"
-import * as Items from "../../../commands/Items.js"
-import { compareBytes } from "../../../values/Leaf.js"
-import type { SortedSet } from "../SortedSet.js"
-import { itemOf, SCORE_BYTES, scoreIn } from "../SortedSet.js"
-import { numberIn } from "./SortedSetAccess.js"
+import * as Double from "../../../../base/bytes/Double.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import * as Levels from "../../../../contract/Levels.ts"
+import * as Items from "../../../commands/Items.ts"
+import { compareBytes } from "../../../values/Leaf.ts"
+import type { SortedSet } from "../SortedSet.ts"
+import { itemOf, SCORE_BYTES, scoreIn } from "../SortedSet.ts"
+import { numberIn } from "./SortedSetAccess.ts"
 
 export type By = "rank" | "score" | "lex"
 

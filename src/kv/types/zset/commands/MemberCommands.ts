@@ -2,25 +2,25 @@
  * The commands on single members of a sorted set, and its scans and random members. Arguments,
  * replies and errors are those of Redis 7.0.
  */
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import * as Levels from "../../../../contract/Levels.js"
-import { keyAt, matches, wrongArity } from "../../../../contract/Words.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import * as Levels from "../../../../contract/Levels.ts"
+import { keyAt, matches, wrongArity } from "../../../../contract/Words.ts"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   LOOKS,
   NOT_A_FLOAT,
   READS_AND_CHANGES,
   SYNTAX_ERROR,
   UNCERTAIN
-} from "../../../commands/DataCommand.js"
-import * as Items from "../../../commands/Items.js"
-import * as MemberReads from "../../../commands/MemberReads.js"
-import * as Sampling from "../../../commands/Sampling.js"
-import * as Scanning from "../../../commands/Scanning.js"
-import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
-import * as Access from "./SortedSetAccess.js"
-import { read, reading, replyScore, write, writing } from "./SortedSetAccess.js"
+} from "../../../commands/DataCommand.ts"
+import * as Items from "../../../commands/Items.ts"
+import * as MemberReads from "../../../commands/MemberReads.ts"
+import * as Sampling from "../../../commands/Sampling.ts"
+import * as Scanning from "../../../commands/Scanning.ts"
+import { memberIn, scoreIn, sortedSets } from "../SortedSet.ts"
+import * as Access from "./SortedSetAccess.ts"
+import { read, reading, replyScore, write, writing } from "./SortedSetAccess.ts"
 
 const OPTIONS = ["nx", "xx", "gt", "lt", "ch", "incr"] as const
 

@@ -2,18 +2,18 @@
  * The commands that remove and return the members with the lowest or the highest scores. Arguments,
  * replies and errors are those of Redis 7.0. Here the blocking ones never wait (commands/Wait.ts).
  */
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { Context, DataCommand } from "../../../commands/DataCommand.js"
-import { access, collectionIn, SYNTAX_ERROR } from "../../../commands/DataCommand.js"
-import * as Items from "../../../commands/Items.js"
-import * as LargeWrites from "../../../commands/LargeWrites.js"
-import * as Wait from "../../../commands/Wait.js"
-import type { SortedSet } from "../SortedSet.js"
-import { sortedSets } from "../SortedSet.js"
-import * as Access from "./SortedSetAccess.js"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { Context, DataCommand } from "../../../commands/DataCommand.ts"
+import { access, collectionIn, SYNTAX_ERROR } from "../../../commands/DataCommand.ts"
+import * as Items from "../../../commands/Items.ts"
+import * as LargeWrites from "../../../commands/LargeWrites.ts"
+import * as Wait from "../../../commands/Wait.ts"
+import type { SortedSet } from "../SortedSet.ts"
+import { sortedSets } from "../SortedSet.ts"
+import * as Access from "./SortedSetAccess.ts"
 
 /** A request to pop from the first of its keys that exists. */
 interface Pop {

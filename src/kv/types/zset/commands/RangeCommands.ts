@@ -2,12 +2,12 @@
  * The commands on ranges of a sorted set: ZRANGE, its older forms and ZRANGESTORE, and those that
  * count or remove a range. Arguments, replies and errors are those of Redis 7.0.
  */
-import * as Integer from "../../../../base/bytes/Integer.js"
-import type { Steps } from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.js"
-import { keyAt, matches } from "../../../../contract/Words.js"
-import type { Context, DataCommand, Run } from "../../../commands/DataCommand.js"
+import * as Integer from "../../../../base/bytes/Integer.ts"
+import type { Steps } from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.ts"
+import { keyAt, matches } from "../../../../contract/Words.ts"
+import type { Context, DataCommand, Run } from "../../../commands/DataCommand.ts"
 import {
   collectionIn,
   lookUp,
@@ -16,15 +16,15 @@ import {
   OVERWRITES,
   READS_VALUE,
   SYNTAX_ERROR
-} from "../../../commands/DataCommand.js"
-import * as Growth from "../../../commands/Growth.js"
-import * as Items from "../../../commands/Items.js"
-import * as LargeWrites from "../../../commands/LargeWrites.js"
-import { sortedSets } from "../SortedSet.js"
-import type { By, Interval } from "./Intervals.js"
-import * as Intervals from "./Intervals.js"
-import * as Access from "./SortedSetAccess.js"
-import { read, write } from "./SortedSetAccess.js"
+} from "../../../commands/DataCommand.ts"
+import * as Growth from "../../../commands/Growth.ts"
+import * as Items from "../../../commands/Items.ts"
+import * as LargeWrites from "../../../commands/LargeWrites.ts"
+import { sortedSets } from "../SortedSet.ts"
+import type { By, Interval } from "./Intervals.ts"
+import * as Intervals from "./Intervals.ts"
+import * as Access from "./SortedSetAccess.ts"
+import { read, write } from "./SortedSetAccess.ts"
 
 const LIMIT_OF_RANKS =
   `${SYNTAX_ERROR}, LIMIT is only supported in combination with either BYSCORE or BYLEX`

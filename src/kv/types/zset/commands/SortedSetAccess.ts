@@ -2,22 +2,22 @@
  * What the commands on sorted sets share: scores as text, replies with members, and the writes that
  * remove a range or store a whole set.
  */
-import * as Double from "../../../../base/bytes/Double.js"
-import * as Latin1 from "../../../../base/bytes/Latin1.js"
-import * as Steps from "../../../../base/Steps.js"
-import type { Words } from "../../../../contract/Command.js"
-import type { Key } from "../../../../contract/Key.js"
-import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.js"
-import type { Reply } from "../../../../contract/replies/Reply.js"
-import { keyAt } from "../../../../contract/Words.js"
-import type { Context, Run } from "../../../commands/DataCommand.js"
-import { entriesOf, erase, ofLimit } from "../../../commands/DataCommand.js"
-import * as Growth from "../../../commands/Growth.js"
-import * as Items from "../../../commands/Items.js"
-import type { Database } from "../../../store/Database.js"
-import { sizeOfTrees } from "../../../values/TreeType.js"
-import type { SortedSet } from "../SortedSet.js"
-import { memberIn, scoreIn, sortedSets } from "../SortedSet.js"
+import * as Double from "../../../../base/bytes/Double.ts"
+import * as Latin1 from "../../../../base/bytes/Latin1.ts"
+import * as Steps from "../../../../base/Steps.ts"
+import type { Words } from "../../../../contract/Command.ts"
+import type { Key } from "../../../../contract/Key.ts"
+import { OUT_OF_MEMORY } from "../../../../contract/replies/ErrorTexts.ts"
+import type { Reply } from "../../../../contract/replies/Reply.ts"
+import { keyAt } from "../../../../contract/Words.ts"
+import type { Context, Run } from "../../../commands/DataCommand.ts"
+import { entriesOf, erase, ofLimit } from "../../../commands/DataCommand.ts"
+import * as Growth from "../../../commands/Growth.ts"
+import * as Items from "../../../commands/Items.ts"
+import type { Database } from "../../../store/Database.ts"
+import { sizeOfTrees } from "../../../values/TreeType.ts"
+import type { SortedSet } from "../SortedSet.ts"
+import { memberIn, scoreIn, sortedSets } from "../SortedSet.ts"
 
 export const { read, write } = entriesOf("sorted-set")
 

@@ -3,10 +3,10 @@
  * are compared with the documentation of Redis 8, case by case.
  */
 import { describe, expect, it } from "@effect/vitest"
-import * as Levels from "../../../../../src/contract/Levels.js"
-import * as Limits from "../../../../../src/kv/Limits.js"
-import type { Shown } from "../../Replica.js"
-import { last, Replica } from "../../Replica.js"
+import * as Levels from "../../../../../src/contract/Levels.ts"
+import * as Limits from "../../../../../src/kv/Limits.ts"
+import type { Shown } from "../../Replica.ts"
+import { last, Replica } from "../../Replica.ts"
 
 /** `f` has no TTL, and `g` has 50 seconds. */
 const FILLED = [1_000_000, "hset h f 1 g 2", "hexpire h 50 fields 1 g", "set s v"]

@@ -4,15 +4,15 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import type { Key } from "../../../../../src/contract/Key.js"
-import * as Machine from "../../../../../src/kv/Machine.js"
-import * as Layout from "../../../../../src/kv/memory/Layout.js"
-import * as Expiry from "../../../../../src/kv/store/Expiry.js"
-import type { Hash } from "../../../../../src/kv/types/hash/Hash.js"
-import { runs } from "../../../../Long.js"
-import { itHolds } from "../../../../Properties.js"
-import type { Shown, Step } from "../../Replica.js"
-import { last, Replica } from "../../Replica.js"
+import type { Key } from "../../../../../src/contract/Key.ts"
+import * as Machine from "../../../../../src/kv/Machine.ts"
+import * as Layout from "../../../../../src/kv/memory/Layout.ts"
+import * as Expiry from "../../../../../src/kv/store/Expiry.ts"
+import type { Hash } from "../../../../../src/kv/types/hash/Hash.ts"
+import { runs } from "../../../../Long.ts"
+import { itHolds } from "../../../../Properties.ts"
+import type { Shown, Step } from "../../Replica.ts"
+import { last, Replica } from "../../Replica.ts"
 
 /** A time in seconds and in milliseconds. */
 const NOW = 1_000_000

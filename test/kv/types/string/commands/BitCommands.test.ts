@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Command from "../../../../../src/contract/Command.js"
-import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
-import * as Machine from "../../../../../src/kv/Machine.js"
-import { Store } from "../../../../../src/kv/store/Store.js"
-import { itHolds } from "../../../../Properties.js"
+import * as Command from "../../../../../src/contract/Command.ts"
+import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.ts"
+import * as Machine from "../../../../../src/kv/Machine.ts"
+import { Store } from "../../../../../src/kv/store/Store.ts"
+import { itHolds } from "../../../../Properties.ts"
 
 /** A value of any length and alignment, because the commands process several bytes at once. */
 const value = fc.tuple(fc.uint8Array({ maxLength: 200 }), fc.nat(7)).map(([bytes, offset]) => {

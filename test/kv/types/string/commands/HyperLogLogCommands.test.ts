@@ -1,13 +1,13 @@
 /** What the comparisons with Redis cannot show: corrupt strings, the cached count, and steps. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Steps from "../../../../../src/base/Steps.js"
-import * as Command from "../../../../../src/contract/Command.js"
-import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
-import { ReplyEncoder } from "../../../../../src/contract/replies/ReplyEncoder.js"
-import * as CommandTable from "../../../../../src/kv/CommandTable.js"
-import { runs } from "../../../../Long.js"
-import { Dice } from "../../../../raft/Dice.js"
-import { Replica, shown } from "../../Replica.js"
+import * as Steps from "../../../../../src/base/Steps.ts"
+import * as Command from "../../../../../src/contract/Command.ts"
+import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.ts"
+import { ReplyEncoder } from "../../../../../src/contract/replies/ReplyEncoder.ts"
+import * as CommandTable from "../../../../../src/kv/CommandTable.ts"
+import { runs } from "../../../../Long.ts"
+import { Dice } from "../../../../raft/Dice.ts"
+import { Replica, shown } from "../../Replica.ts"
 
 const CORRUPT = "INVALIDOBJ Corrupted HLL object detected"
 

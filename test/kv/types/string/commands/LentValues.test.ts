@@ -1,10 +1,10 @@
 /** GET lends the bytes of the store only to a reply that copies them at once. */
 import { describe, expect, it } from "@effect/vitest"
-import * as Command from "../../../../../src/contract/Command.js"
-import * as CommandTable from "../../../../../src/kv/CommandTable.js"
-import * as Layout from "../../../../../src/kv/memory/Layout.js"
-import { Writer } from "../../../../../src/wire/RespReply.js"
-import { Replica } from "../../Replica.js"
+import * as Command from "../../../../../src/contract/Command.ts"
+import * as CommandTable from "../../../../../src/kv/CommandTable.ts"
+import * as Layout from "../../../../../src/kv/memory/Layout.ts"
+import { Writer } from "../../../../../src/wire/RespReply.ts"
+import { Replica } from "../../Replica.ts"
 
 describe("the reply to GET", () => {
   it("is not changed by a later write", () => {

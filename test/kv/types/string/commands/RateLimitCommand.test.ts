@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
-import * as Command from "../../../../../src/contract/Command.js"
-import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.js"
-import { NOT_UNDERSTOOD } from "../../../../../src/contract/replies/ErrorTexts.js"
-import * as Machine from "../../../../../src/kv/Machine.js"
-import { Store } from "../../../../../src/kv/store/Store.js"
-import { itHolds } from "../../../../Properties.js"
+import * as Command from "../../../../../src/contract/Command.ts"
+import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.ts"
+import { NOT_UNDERSTOOD } from "../../../../../src/contract/replies/ErrorTexts.ts"
+import * as Machine from "../../../../../src/kv/Machine.ts"
+import { Store } from "../../../../../src/kv/store/Store.ts"
+import { itHolds } from "../../../../Properties.ts"
 
 const textOf = (reply: EncodedReply.Decoded): string => {
   if (reply._tag === "List") return reply.items.map(textOf).join(" ")

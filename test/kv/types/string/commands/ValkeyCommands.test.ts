@@ -1,6 +1,6 @@
 /** The replies are those that Valkey 9.1 gives. */
 import { describe, expect, it } from "@effect/vitest"
-import { last } from "../../Replica.js"
+import { last } from "../../Replica.ts"
 
 const DATA = ["set a 1 px 500", "rpush l x"]
 const BAD_COUNT = "ERR invalid numkeys value or out of range"
