@@ -4,7 +4,7 @@
  * restarted and disconnected from its peers.
  */
 import { Context, Effect, Exit, Layer, Scope } from "effect"
-import type { World } from "../cache/node/NodePorts.ts"
+import type { World } from "../cache/embedded/NodePorts.ts"
 import * as RaftCache from "../cache/RaftCache.ts"
 import * as Transport from "../live/Transport.ts"
 import * as WriteAheadLog from "../node/log/WriteAheadLog.ts"

@@ -1,6 +1,6 @@
 /** Loads the code of a node at its first use, so that a process with only a client never does. */
 import { Effect, Layer } from "effect"
-import type * as Code from "./node/index.ts"
+import type * as Code from "./embedded/index.ts"
 
 const NOT_LOADED = "raftcache cannot load the code of a node. If the package was updated while " +
   "this process ran, restart the process. Otherwise check that all of dist/bundle is deployed"
@@ -8,7 +8,7 @@ const NOT_LOADED = "raftcache cannot load the code of a node. If the package was
 let code: typeof Code | undefined
 
 export const load = async (): Promise<typeof Code> =>
-  code ??= await import("./node/index.ts").catch((cause: unknown) => {
+  code ??= await import("./embedded/index.ts").catch((cause: unknown) => {
     throw new Error(NOT_LOADED, { cause })
   })
 

@@ -5,9 +5,9 @@
  */
 import { Config, Effect, Layer } from "effect"
 import { RaftCache } from "../cache/CacheService.ts"
-import type { World } from "../cache/node/NodePorts.ts"
+import type { World } from "../cache/embedded/NodePorts.ts"
+import { ready } from "../cache/keys/Values.ts"
 import type * as Nodes from "../cache/RaftCache.ts"
-import { ready } from "../cache/Values.ts"
 import type { Removed } from "../node/Node.ts"
 import type * as ServerOptions from "../redis/server/ServerOptions.ts"
 import type { RedisServerError } from "../service/RedisServer.ts"

@@ -1,5 +1,5 @@
 /** Converts a state machine with schemas of Effect for its replicas. */
-import * as Schemas from "../cache/Schemas.ts"
+import * as Schemas from "../cache/collections/Schemas.ts"
 import * as Definition from "../machine/Definition.ts"
 
 const FROM_EFFECT_3 = "If Effect 3 has written the data, give the schemas the JSON that they had " +

@@ -1,7 +1,7 @@
 /** What an application defines for a state machine of its own (StateMachine.ts). */
 import type * as Api from "../api/Machine.ts"
-import type { SchemaOf } from "../cache/Schemas.ts"
-import type * as StoredJson from "../cache/StoredJson.ts"
+import type { SchemaOf } from "../cache/collections/Schemas.ts"
+import type * as StoredJson from "../cache/collections/StoredJson.ts"
 
 export type { Moment } from "../api/Machine.ts"
 

@@ -1,13 +1,13 @@
 /** Carries out the requests of an application to its state machine (StateMachine.ts). */
 import type { Scope } from "effect"
 import { Cause, Effect, Result, Schedule } from "effect"
-import * as Arguments from "../cache/Arguments.ts"
 import { Invalid, Unavailable } from "../cache/CacheError.ts"
 import type { WriteError } from "../cache/CacheService.ts"
-import * as Lifetime from "../cache/Lifetime.ts"
-import * as NodeRequests from "../cache/node/NodeRequests.ts"
-import * as Replication from "../cache/Replication.ts"
-import * as Requests from "../cache/Requests.ts"
+import * as NodeRequests from "../cache/embedded/NodeRequests.ts"
+import * as Arguments from "../cache/requests/Arguments.ts"
+import * as Lifetime from "../cache/requests/Lifetime.ts"
+import * as Replication from "../cache/requests/Replication.ts"
+import * as Senders from "../cache/requests/Senders.ts"
 import { EntryDefect } from "../node/EntryDefect.ts"
 import type { Node, ReadMode } from "../node/Node.ts"
 import type { StateMachine } from "../service/StateMachine.ts"
@@ -77,7 +77,7 @@ const announce = <State, Command, Answer>(
 ): Effect.Effect<void> =>
   Effect.gen(function*() {
     const { id, members } = node.status()
-    const announced = yield* NodeRequests.look(node, replica, Requests.ask(node, "linearizable"))((
+    const announced = yield* NodeRequests.look(node, replica, Senders.ask(node, "linearizable"))((
       it
     ) => it.versionOf(id))
     const { name, version } = replica
@@ -95,7 +95,7 @@ export const make = <State, Command, Answer>(
   reads: ReadMode,
   encoder: Pick<typeof replica, "encode"> = replica
 ): Effect.Effect<MachineService<State, Command, Answer>, never, Scope.Scope> => {
-  const read = NodeRequests.look(node, replica, Requests.ask(node, reads))
+  const read = NodeRequests.look(node, replica, Senders.ask(node, reads))
   const submit = (command: Command): Effect.Effect<Answer, WriteError> =>
     Effect.suspend(() => {
       const encoded = encoder.encode(command)

@@ -4,7 +4,7 @@
  */
 import { Result, Schema } from "effect"
 import type { Invalid } from "../cache/CacheError.ts"
-import * as StoredJson from "../cache/StoredJson.ts"
+import * as StoredJson from "../cache/collections/StoredJson.ts"
 import * as StorageFailure from "../node/log/StorageFailure.ts"
 import type { Chore, Restoring } from "../service/StateMachine.ts"
 import { StorageError } from "../service/Storage.ts"

@@ -1,11 +1,11 @@
 /**
- * Collections of typed values (cache/Collection.ts), with promises and with the schemas of other
- * libraries (StandardSchema.ts).
+ * Collections of typed values (cache/collections/Collection.ts), with promises and with the schemas
+ * of other libraries (StandardSchema.ts).
  */
 import { Option } from "effect"
-import * as Forms from "../cache/CallOptions.ts"
-import type * as Effects from "../cache/Collection.ts"
-import * as Collections from "../cache/CollectionCalls.ts"
+import type * as Effects from "../cache/collections/Collection.ts"
+import * as Collections from "../cache/collections/CollectionCalls.ts"
+import * as Forms from "../cache/requests/CallOptions.ts"
 import type * as Calls from "./Calls.ts"
 import { optionals, orThrow } from "./Calls.ts"
 import * as FastPaths from "./FastPaths.ts"

@@ -1,19 +1,19 @@
 /**
- * Carries out the calls that are one request (cache/Call.ts) without a fiber, which would cost
- * several times their work. A read is direct if the node allows it. Otherwise a call waits for the
- * node's callback. One that is traced, or has invalid arguments, runs as an effect (Calls.ts).
+ * Carries out the calls that are one request (cache/requests/Call.ts) without a fiber, which would
+ * cost several times their work. A read is direct if the node allows it. Otherwise a call waits for
+ * the node's callback. One that is traced, or has invalid arguments, runs as an effect (Calls.ts).
  */
 import { Clock, Context, Effect, identity, Option, Result } from "effect"
 import type { Cancel } from "../access/Access.ts"
-import * as Arguments from "../cache/Arguments.ts"
 import type { RaftCache as Service } from "../cache/CacheService.ts"
-import * as Call from "../cache/Call.ts"
-import * as Forms from "../cache/CallOptions.ts"
-import * as GetOrSet from "../cache/GetOrSet.ts"
-import * as RequestOptions from "../cache/RequestOptions.ts"
-import type { Requests } from "../cache/Requests.ts"
-import { ofService } from "../cache/Requests.ts"
-import * as Traces from "../cache/Traces.ts"
+import * as GetOrSet from "../cache/getorset/GetOrSet.ts"
+import * as Arguments from "../cache/requests/Arguments.ts"
+import * as Call from "../cache/requests/Call.ts"
+import * as Forms from "../cache/requests/CallOptions.ts"
+import * as RequestOptions from "../cache/requests/RequestOptions.ts"
+import type { Requests } from "../cache/requests/Requests.ts"
+import { ofService } from "../cache/requests/Requests.ts"
+import * as Traces from "../cache/requests/Traces.ts"
 import * as CallTimer from "../live/CallTimer.ts"
 import * as Aborts from "./Aborts.ts"
 import * as Calls from "./Calls.ts"

@@ -1,7 +1,7 @@
 /** Calls the functions `load` and `loadMany` of a loading cache with promises. */
 import { Exit, Result } from "effect"
-import type { Call, Values } from "../access/loading/Ports.ts"
 import type * as Loading from "../api/Loading.ts"
+import type { Call, Values } from "../cache/cached/loader/Ports.ts"
 import type { Settings } from "../cache/cached/Settings.ts"
 import * as AsyncContext from "../live/AsyncContext.ts"
 import type { CachedOptions, LoadContext } from "./Cached.ts"

@@ -1,18 +1,18 @@
 /** A subscription that goes on after it has missed messages (`SubscribeOptions.onGap`). */
 import { Effect, Exit, Schedule, Scope, Stream } from "effect"
-import type { Alarms } from "../access/loading/Alarms.ts"
 import * as Wakeups from "../access/Wakeups.ts"
 import type { Unavailable } from "../cache/CacheError.ts"
 import type { RaftCache } from "../cache/CacheService.ts"
-import * as FailFast from "../cache/FailFast.ts"
-import type { Channel } from "../cache/Messages.ts"
-import * as Requests from "../cache/Requests.ts"
+import type { Channel } from "../cache/messages/Messages.ts"
+import * as FailFast from "../cache/requests/FailFast.ts"
+import * as Requests from "../cache/requests/Requests.ts"
+import type { Alarms } from "../cache/scheduler/Alarms.ts"
 
 /** Precedes each attempt, because a node may refuse at once. */
 const PAUSE_MILLIS = 100
 
 /** Ends when a node answers, even if only to say that the user may not read. */
-const whenServed = ({ alarms, read }: Requests.Requests): Effect.Effect<void> =>
+const whenServed = ({ read, scheduler: { alarms } }: Requests.Requests): Effect.Effect<void> =>
   Wakeups.callback<void>((resume) =>
     Effect.sync(alarms.after(PAUSE_MILLIS, () => resume(Effect.void)))
   )
@@ -30,7 +30,7 @@ export type Source<A> = (gap: Effect.Effect<void, Unavailable>, alarms: Alarms) 
 export const subscribe = <A>(source: Source<A>, onGap: () => unknown): Subscribe<A> =>
   Effect.gen(function*() {
     const requests = yield* Requests.ofService
-    const { alarms, intake } = requests
+    const { intake, scheduler: { alarms } } = requests
     const scope = yield* Effect.scope
     const gap = intake.bound(Effect.promise(async () => void await onGap()))
     const open = Effect.gen(function*() {

@@ -1,8 +1,8 @@
 /** Treats the messages that a schema refuses as a gap (`SubscribeOptions.onGap`). */
 import { Effect, Result, Stream } from "effect"
 import type { Cancel } from "../access/Access.ts"
-import type { Alarms } from "../access/loading/Alarms.ts"
-import { Mailbox } from "../cache/Mailbox.ts"
+import { Mailbox } from "../cache/messages/Mailbox.ts"
+import type { Alarms } from "../cache/scheduler/Alarms.ts"
 
 /** A run of refused messages ends with a valid message, after a pause, or at its longest. */
 const RUN = { pauseMillis: 100, longestMillis: 1_000 }

@@ -1,6 +1,6 @@
 /** Converts the schemas of other libraries (https://standardschema.dev) to those of the cache. */
 import { Result } from "effect"
-import * as StoredJson from "../cache/StoredJson.ts"
+import * as StoredJson from "../cache/collections/StoredJson.ts"
 import { UNCHECKED } from "./Json.ts"
 import type { Schema as Standard } from "./Requests.ts"
 
@@ -26,7 +26,7 @@ const validate = <A>(schema: Standard<A>, data: unknown): Result.Result<A, strin
 
 /**
  * A Standard Schema only decodes, so a value is validated when it is read back before the write
- * (cache/StoredJson.ts).
+ * (cache/collections/StoredJson.ts).
  */
 export const toStored = <A>(schema: Standard<A>): StoredJson.Schema<A> =>
   schema?.["~standard"] === UNCHECKED && schema["~raftcache/encode"] === undefined

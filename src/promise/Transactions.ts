@@ -1,17 +1,17 @@
 /**
- * Transactions (cache/Transaction.ts) for applications without Effect. The application's function
- * returns its result, or throws an error to cancel the transaction.
+ * Transactions (cache/transactions/Transaction.ts) for applications without Effect. The
+ * application's function returns its result, or throws an error to cancel the transaction.
  */
 import { Duration, Option, Result } from "effect"
-import * as Forms from "../cache/CallOptions.ts"
-import type * as Transactions from "../cache/Transaction.ts"
-import * as Transaction from "../cache/Transaction.ts"
+import * as Forms from "../cache/requests/CallOptions.ts"
+import type * as Transactions from "../cache/transactions/Transaction.ts"
+import * as Transaction from "../cache/transactions/Transaction.ts"
 import type { Calls } from "./Calls.ts"
 import type { RaftCache, Transaction as Promised } from "./PromiseCache.ts"
 
 /**
  * For each transaction object that an application was given: the Effect transaction behind it
- * (cache/Transaction.ts).
+ * (cache/transactions/Transaction.ts).
  */
 const behind = new WeakMap<Promised, Transactions.Transaction>()
 

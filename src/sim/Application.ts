@@ -6,7 +6,7 @@
  *
  * Commands, queries and answers are bytes, and are compared byte by byte.
  */
-import type { NodeStore } from "../access/node/LocalStore.ts"
+import type { NodeStore } from "../access/replica/LocalStore.ts"
 import type { StepsTo } from "../base/Steps.ts"
 import type { Settings } from "../kv/store/MemoryPolicy.ts"
 import type {

@@ -4,9 +4,9 @@
  */
 import type { Context, Scope } from "effect"
 import { Effect, Layer } from "effect"
-import * as LocalStore from "../access/node/LocalStore.ts"
-import * as NodeService from "../cache/node/NodeService.ts"
-import type { Settings } from "../cache/Requests.ts"
+import * as LocalStore from "../access/replica/LocalStore.ts"
+import * as NodeService from "../cache/embedded/NodeService.ts"
+import type { Settings } from "../cache/requests/Requests.ts"
 import * as CacheMachine from "../kv/Machine.ts"
 import * as Monitor from "../live/metrics/Monitor.ts"
 import type { Node } from "../node/Node.ts"

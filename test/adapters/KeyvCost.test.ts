@@ -1,7 +1,7 @@
 import { promiseHooks } from "node:v8"
 import { expect, it, onTestFinished, vi } from "vitest"
-import { Alarms } from "../../src/access/loading/Alarms.ts"
 import { KeyvStore } from "../../src/adapters/keyv/index.ts"
+import { Alarms } from "../../src/cache/scheduler/Alarms.ts"
 import { openMemory } from "../../src/promise/index.ts"
 
 const READS = 1_000

@@ -5,7 +5,7 @@
 import { assert } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, Random, References, Scope } from "effect"
 import { onTestFinished } from "vitest"
-import * as LocalStore from "../../src/access/node/LocalStore.ts"
+import * as LocalStore from "../../src/access/replica/LocalStore.ts"
 import * as MemoryShares from "../../src/base/MemoryShares.ts"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.ts"
 import { Node } from "../../src/node/Node.ts"
@@ -77,7 +77,9 @@ export class MeteredCluster {
     this.#network.detach(number)
   }
 
-  /** Sends requests evenly over `micros`, in turn to the leader and a follower. All must succeed. */
+  /**
+   * Sends requests evenly over `micros`, in turn to the leader and a follower. All must succeed.
+   */
   offer(
     count: number,
     send: (node: Service, answer: (outcome: { _tag: string }) => void) => void,

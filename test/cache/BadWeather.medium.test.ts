@@ -1,7 +1,7 @@
 /** `cached` and `getOrSet` with a bad source, a bad value or no cluster, in simulated time. */
 import { describe, expect, it } from "@effect/vitest"
 import { Array, Duration, Effect, Logger, Metric, Option, Schema } from "effect"
-import { BATCH_KEYS } from "../../src/access/loading/Loader.ts"
+import { BATCH_KEYS } from "../../src/cache/cached/loader/Loader.ts"
 import * as RaftCache from "../../src/cache/RaftCache.ts"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 

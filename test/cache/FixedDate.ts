@@ -1,5 +1,5 @@
 import { Clock, Layer } from "effect"
-import * as MemoryNode from "../../src/cache/node/MemoryNode.ts"
+import * as MemoryNode from "../../src/cache/embedded/MemoryNode.ts"
 import * as RaftCache from "../../src/cache/RaftCache.ts"
 
 /** A cache in memory with real timers, whose TTLs pass only when a test changes `date`. */

@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Option, Result } from "effect"
 import { TestClock } from "effect/testing"
-import * as Lease from "../../src/cache/Lease.ts"
+import * as Lease from "../../src/cache/locks/Lease.ts"
 import * as RaftCache from "../../src/cache/RaftCache.ts"
-import * as Requests from "../../src/cache/Requests.ts"
+import * as Requests from "../../src/cache/requests/Requests.ts"
 import * as Command from "../../src/contract/Command.ts"
 
 describe("the cache in memory under TestClock", () => {
@@ -17,7 +17,7 @@ describe("the cache in memory under TestClock", () => {
 
   it.effect("shows a write in its status as soon as it has acknowledged it", () =>
     Effect.gen(function*() {
-      const { node } = (yield* Requests.ofService).local!
+      const { node } = (yield* Requests.ofService).backend.local!
       const set = Command.encodeCall(Command.words("set", "a", "1"))
       let acknowledged: unknown
       // Both are applied in one batch, of which the core learns a turn later.

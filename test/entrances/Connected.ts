@@ -1,10 +1,11 @@
 /**
- * The project `client` of vitest runs tests of the embedded API a second time, through a client. Its
- * server is a node in memory in the same process, reached by TCP, so that a test can set its time.
+ * The project `client` of vitest runs tests of the embedded API a second time, through a client.
+ * Its server is a node in memory in the same process, reached by TCP, so that a test can set its
+ * time.
  */
 import { Clock, Context, Effect, Layer, ManagedRuntime, Option, References } from "effect"
 import { inject, onTestFinished } from "vitest"
-import * as MemoryNode from "../../src/cache/node/MemoryNode.ts"
+import * as MemoryNode from "../../src/cache/embedded/MemoryNode.ts"
 import { RaftCache, RedisServer } from "../../src/index.ts"
 
 declare module "vitest" {

@@ -10,7 +10,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { setImmediate as nextTurn } from "node:timers/promises"
 import { assert, describe, expect, it, onTestFinished } from "vitest"
-import { TTL_LEAST_MILLIS } from "../../src/cache/Lease.ts"
+import { TTL_LEAST_MILLIS } from "../../src/cache/locks/Lease.ts"
 import { open as openPromises } from "../../src/promise/index.ts"
 import { freePort } from "../live/tcp/RawPeer.ts"
 

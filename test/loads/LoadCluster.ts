@@ -3,7 +3,7 @@
  * links have a capacity, and the CPU has none. Times are in seconds since the cluster was ready.
  */
 import { Cause, Context, Effect, Layer, Scope } from "effect"
-import * as LocalStore from "../../src/access/node/LocalStore.ts"
+import * as LocalStore from "../../src/access/replica/LocalStore.ts"
 import * as MemoryShares from "../../src/base/MemoryShares.ts"
 import * as WriteAheadLog from "../../src/node/log/WriteAheadLog.ts"
 import { Node } from "../../src/node/Node.ts"

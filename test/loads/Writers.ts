@@ -3,7 +3,7 @@
  * Redis server does.
  */
 import { Clock, Deferred, Effect } from "effect"
-import * as LeaseKeeper from "../../src/access/leases/LeaseKeeper.ts"
+import * as LeaseKeeper from "../../src/cache/locks/LeaseKeeper.ts"
 import * as Client from "../../src/connect/client/Client.ts"
 import * as Command from "../../src/contract/Command.ts"
 import * as LeaseNames from "../../src/contract/LeaseNames.ts"

@@ -19,7 +19,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A load begins for a caller that has aborted",
     source: "raftcache 434ff92e",
     application: "clients",
-    file: "access/loading/Loads.ts",
+    file: "cache/cached/loader/Loads.ts",
     find: "host?.caller === flight.owner",
     replace: "host !== undefined"
   },
@@ -27,7 +27,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "BG04",
     title: "A cache without staleFor refreshes a stale value after its call",
     source: "raftcache 434ff92e",
-    file: "access/loading/Lookups.ts",
+    file: "cache/cached/loader/Lookups.ts",
     find: "isFresh || !this.#definition.loadsWithinCall",
     replace: "true",
     test: {
@@ -39,7 +39,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "BG10",
     title: "close waits for a refresh that is queued behind another process",
     source: "raftcache 1b1a4129",
-    file: "access/loading/Refreshes.ts",
+    file: "cache/cached/loader/Refreshes.ts",
     find: "onClose?.()",
     replace: "void onClose",
     test: {
@@ -51,7 +51,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "BG11",
     title: "close waits for a refresh that queues behind another process meanwhile",
     source: "raftcache 1b1a4129",
-    file: "access/loading/Flights.ts",
+    file: "cache/cached/loader/Flights.ts",
     find: "if (this.#cluster.refreshes.isClosing) this.#reviewLater(flight.line)",
     replace: "",
     test: {
@@ -63,7 +63,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "BG13",
     title: "The timer of maxWait runs during the computation of getOrSet",
     source: "raftcache 1b1a4129",
-    file: "access/leases/SharedComputations.ts",
+    file: "cache/getorset/SharedComputations.ts",
     find: "if (deadline !== undefined) yield* Fiber.interrupt(deadline)",
     replace: "",
     test: {
@@ -76,7 +76,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A caller with refreshWait falls back on the stale value that it saw before its wait",
     source: "analysis",
     application: "clients",
-    file: "access/loading/Loader.ts",
+    file: "cache/cached/loader/Loader.ts",
     find: "this.#judge(slot, sighting)",
     replace: "this.#judge(slot, (slot as { first?: Sighting }).first ??= sighting)"
   }

@@ -13,7 +13,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "CH01",
     title: "A value loses its tags if its head is like the one that was read before",
     source: "analysis",
-    file: "access/loading/Envelope.ts",
+    file: "contract/Envelope.ts",
     find: "{ format, staleMillis, tags, prefix, token, lengthBytes: at + 2 }",
     replace: "{ format, staleMillis, tags: tags && [], prefix, token, lengthBytes: at + 2 }",
     test: HEADS
@@ -22,7 +22,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "CH02",
     title: "A head is remembered although its last item is not its token",
     source: "analysis",
-    file: "access/loading/Envelope.ts",
+    file: "contract/Envelope.ts",
     find: `line.length === 6 && typeof line[5] === "number" && `,
     replace: "",
     test: HEADS
@@ -32,7 +32,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A cache that asks for no tags takes a hit whose tag was invalidated",
     source: "analysis",
     application: "clients",
-    file: "access/loading/Lookups.ts",
+    file: "cache/cached/loader/Lookups.ts",
     find: `const isInvalid = each._tag === "Hit" && `,
     replace: `const isInvalid = this.#definition.hasTags && each._tag === "Hit" && `
   },

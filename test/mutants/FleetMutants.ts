@@ -1,4 +1,6 @@
-/** Bugs in the table of clients, the client and `cached`. They show in the application "clients". */
+/**
+ * Bugs in the table of clients, the client and `cached`. They show in the application "clients".
+ */
 import type { Mutant } from "./Mutant.ts"
 
 const own = (id: string, title: string, file: string, find: string, replace: string): Mutant => ({
@@ -134,21 +136,21 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E34",
     "A value whose tag is missing counts as a hit",
-    "access/loading/Envelope.ts",
+    "contract/Envelope.ts",
     "if (tag === undefined) return false",
     "if (tag === undefined) return true"
   ),
   own(
     "E35",
     "A direct hit ignores its tags",
-    "access/loading/Lookups.ts",
+    "cache/cached/loader/Lookups.ts",
     " && Envelope.isValid(envelope, tags)",
     ""
   ),
   own(
     "E36",
     "A value that was not stored goes to callers that came during its load",
-    "access/loading/Flights.ts",
+    "cache/cached/loader/Flights.ts",
     "isCurrent ? asked.arrival : began",
     "isCurrent ? asked.arrival : this.arrivals"
   ),
@@ -162,7 +164,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E38",
     "The callers that a load cannot serve get no other",
-    "access/loading/Flights.ts",
+    "cache/cached/loader/Flights.ts",
     "    this.#provideAll(line)\n    this.#review([line])\n",
     "    this.#review([line])\n"
   ),
@@ -176,35 +178,35 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E40",
     "A process takes hits that its unsent invalidations concern",
-    "access/loading/Lookups.ts",
+    "cache/cached/loader/Lookups.ts",
     "this.#cluster.unsent.concerns(prefix, key, head.tags)",
     "false"
   ),
   own(
     "E41",
     "An invalidation counts as delivered when its repetition fails",
-    "access/loading/Unsent.ts",
+    "cache/cached/loader/Unsent.ts",
     `result.failure._tag !== "Invalid"`,
     "false"
   ),
   own(
     "E43",
     "A cache is cleared, but its running loads are stored",
-    "access/PrefixKeys.ts",
+    "cache/keys/PrefixKeys.ts",
     `Command.encode({ _tag: "EndClaims", prefix })`,
     `Command.encode({ _tag: "EndClaims", prefix: "none" })`
   ),
   own(
     "E44",
     "A refresh takes the result of a load that began before it",
-    "access/loading/Lines.ts",
+    "cache/cached/loader/Lines.ts",
     "caller.call.isRefresh ? isRefreshed(caller, flight) : caller.arrival <= arrival",
     "caller.arrival <= arrival"
   ),
   own(
     "E45",
     "The result of an aborted load is stored",
-    "access/loading/Loads.ts",
+    "cache/cached/loader/Loads.ts",
     `if (!this.#end(load, "Abandoned")) return`,
     "if (load.abort !== undefined) return load.abort()"
   ),
@@ -235,14 +237,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E46",
     "A load in a database transaction is shared and stored",
-    "access/loading/Flights.ts",
+    "cache/cached/loader/Flights.ts",
     "const place = caller.call.isPrivate",
     "const place = false"
   ),
   own(
     "E47",
     "A refresh leaves the old value if the cluster is unavailable",
-    "access/loading/Flight.ts",
+    "cache/cached/loader/Flight.ts",
     "...late, ...invalidation(state), serve",
     "...late, serve"
   ),
@@ -250,7 +252,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "E48",
     title: "close releases a lease while its work still runs",
     source: "raftcache 9fb5ae20",
-    file: "cache/Lease.ts",
+    file: "cache/locks/Lease.ts",
     find: "leaseWork.begin(held)",
     replace: "",
     test: {

@@ -58,14 +58,14 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "A10",
     "A request whose outcome is not known is not released",
-    "access/leases/LeaseKeeper.ts",
+    "cache/locks/LeaseKeeper.ts",
     "      this.release(own)\n",
     ""
   ),
   own(
     "A11",
     "The first look for a value may show an old state",
-    "access/leases/SharedComputations.ts",
+    "cache/getorset/SharedComputations.ts",
     "work.look(false)",
     "work.look(true)"
   ),

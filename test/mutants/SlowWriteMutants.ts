@@ -6,7 +6,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "SW17",
     title: "A repeated miss with a signal waits for its slow claim",
     source: "raftcache 1b1a4129",
-    file: "access/loading/Flights.ts",
+    file: "cache/cached/loader/Flights.ts",
     find: "!isHurried && ",
     replace: "",
     test: {
@@ -31,7 +31,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "SW24",
     title: "A caller with a signal waits for two writes of almost a second",
     source: "raftcache 1b1a4129",
-    file: "access/loading/Flight.ts",
+    file: "cache/cached/loader/Flight.ts",
     find: "hadSlowClaim: event.wasSlow",
     replace: "hadSlowClaim: false",
     test: {
@@ -44,7 +44,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "SW25",
     title: "A caller with a signal waits for a slow lookup, and then for a slow claim",
     source: "raftcache 1b1a4129",
-    file: "access/loading/Loader.ts",
+    file: "cache/cached/loader/Loader.ts",
     find: "if (this.#isLate) this.#hurry()",
     replace: "",
     test: {

@@ -1,6 +1,6 @@
 import { expect, layer } from "@effect/vitest"
 import { Effect } from "effect"
-import * as LocalStore from "../../src/access/node/LocalStore.ts"
+import * as LocalStore from "../../src/access/replica/LocalStore.ts"
 import * as Command from "../../src/contract/Command.ts"
 import * as Key from "../../src/contract/Key.ts"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"

@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Exit, Fiber, FiberSet, Latch, Layer, Random, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import * as LocalStore from "../../src/access/node/LocalStore.ts"
+import * as LocalStore from "../../src/access/replica/LocalStore.ts"
 import * as Command from "../../src/contract/Command.ts"
 import * as Key from "../../src/contract/Key.ts"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"

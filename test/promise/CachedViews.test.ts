@@ -1,7 +1,7 @@
 /** `cached` stores and returns the bytes of a view, and none of the memory around them. */
 import { runInNewContext } from "node:vm"
 import { afterAll, beforeAll, describe, expect, it } from "vitest"
-import * as Formats from "../../src/cache/cached/Formats.ts"
+import * as Formats from "../../src/cache/cached/formats/Formats.ts"
 import type { RaftCache } from "../../src/promise/index.ts"
 import { openMemory } from "../../src/promise/index.ts"
 

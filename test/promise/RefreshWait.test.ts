@@ -1,7 +1,10 @@
 /** The option `refreshWait`. In virtual time, so the durations are exact. */
 import { Effect, ManagedRuntime } from "effect"
 import { describe, expect, it, vi } from "vitest"
-import { REVALIDATION_KEYS, REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.ts"
+import {
+  REVALIDATION_KEYS,
+  REVALIDATION_LOADS
+} from "../../src/cache/cached/loader/Revalidations.ts"
 import { RaftCache as ForEffect } from "../../src/index.ts"
 import type { CachedOptions, RaftCache } from "../../src/promise/index.ts"
 import { connect, openMemory } from "../../src/promise/index.ts"

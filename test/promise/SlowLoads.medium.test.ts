@@ -1,5 +1,5 @@
 import { expect, it } from "vitest"
-import { OVERDUE_LOADS } from "../../src/access/loading/Loads.ts"
+import { OVERDUE_LOADS } from "../../src/cache/cached/loader/Loads.ts"
 import { connect } from "../../src/promise/index.ts"
 import { simulate } from "../../src/testing/promise/index.ts"
 

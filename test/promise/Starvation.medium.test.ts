@@ -1,6 +1,6 @@
 /** The oracle for refreshes in the background: their bound holds, and no stale key starves. */
 import { expect, it } from "vitest"
-import { REVALIDATION_LOADS } from "../../src/access/loading/Revalidations.ts"
+import { REVALIDATION_LOADS } from "../../src/cache/cached/loader/Revalidations.ts"
 import { connect } from "../../src/promise/index.ts"
 import { simulate } from "../../src/testing/promise/index.ts"
 

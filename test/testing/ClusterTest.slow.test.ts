@@ -3,8 +3,8 @@ import { Clock, Effect, Fiber, Layer, Option, Ref, Schedule, Stream } from "effe
 import { randomFillSync } from "node:crypto"
 
 import { vi } from "vitest"
-import * as Lease from "../../src/cache/Lease.ts"
-import * as Messages from "../../src/cache/Messages.ts"
+import * as Lease from "../../src/cache/locks/Lease.ts"
+import * as Messages from "../../src/cache/messages/Messages.ts"
 import * as RaftCache from "../../src/cache/RaftCache.ts"
 import * as ClusterTest from "../../src/testing/effect/ClusterTest.ts"
 

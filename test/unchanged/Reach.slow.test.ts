@@ -6,7 +6,7 @@ import { useRepository } from "./Repository.ts"
 
 const TABLE = "src/kv/types/hash/FieldTable.ts"
 const MATCHER = "src/kv/lua/library/Matcher.ts"
-const KEYS = "src/cache/KeyRequests.ts"
+const KEYS = "src/cache/keys/KeyRequests.ts"
 const DELETED = `reply?._tag === "Integer" && reply.value === 1`
 
 describe("npm run unchanged", { timeout: 300_000 }, () => {
@@ -83,7 +83,7 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
     )
     edit(KEYS, DELETED, `used(1) && ${DELETED}`)
     edit(KEYS, "import", `import { used } from "../promise/node/Used.js"\nimport`)
-    edit("src/promise/node/index.ts", "export", "export const LAZY = Date.now()\nexport")
+    edit("src/promise/embedded/index.ts", "export", "export const LAZY = Date.now()\nexport")
     const { status, stderr, stdout } = await unchanged("HEAD", "--only", "calls with promises")
     expect(stdout.trimEnd().split(/\n */).slice(1)).toEqual([
       "No run has executed these new or changed lines of the working tree:",
@@ -91,7 +91,7 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
       "src/promise/node/Used.ts:1",
       "src/promise/node/Used.ts:3",
       "src/promise/node/Used.ts:6-8",
-      placeOf("src/promise/node/index.ts", "LAZY"),
+      placeOf("src/promise/embedded/index.ts", "LAZY"),
       "No run has executed these removed or changed lines of HEAD:",
       removed,
       expect.stringMatching(/^src\/main\.ts:\d+-\d+$/)

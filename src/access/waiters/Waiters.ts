@@ -26,7 +26,7 @@ import type { Node, Refused, WriteOutcome } from "../../node/Node.ts"
 import { Sender } from "../../node/requests/Sender.ts"
 import * as Background from "../../service/Background.ts"
 import { monotonicMillis } from "../../service/MonotonicTime.ts"
-import * as StoreReads from "../node/StoreReads.ts"
+import * as StoreReads from "../replica/StoreReads.ts"
 import type { Line, Place } from "./WaitQueues.ts"
 import { WaitQueues } from "./WaitQueues.ts"
 

@@ -5,9 +5,9 @@ import * as OptionNames from "../../api/OptionNames.ts"
 import * as AdapterService from "../../cache/AdapterService.ts"
 import { Invalid } from "../../cache/CacheError.ts"
 import type { RaftCache, Service, Value, WriteError } from "../../cache/CacheService.ts"
-import * as Keys from "../../cache/Keys.ts"
-import type { Transaction } from "../../cache/Transaction.ts"
-import { transaction } from "../../cache/Transaction.ts"
+import * as Keys from "../../cache/keys/Keys.ts"
+import type { Transaction } from "../../cache/transactions/Transaction.ts"
+import { transaction } from "../../cache/transactions/Transaction.ts"
 import { loadKeyValueStore } from "./Persistence.ts"
 
 /** Options of a store that keeps its entries in the cache. */

@@ -5,7 +5,7 @@
 import { Effect, Semaphore, Stream } from "effect"
 import type * as RaftCache from "../../cache/Api.ts"
 import * as CacheError from "../../cache/CacheError.ts"
-import type { Change } from "../../cache/Keys.ts"
+import type { Change } from "../../cache/keys/Keys.ts"
 
 export type Request<A> = Effect.Effect<
   A,

@@ -3,8 +3,8 @@
  */
 import { Effect, Result } from "effect"
 import * as OptionNames from "../../api/OptionNames.ts"
-import * as Arguments from "../../cache/Arguments.ts"
 import type { DurationInput } from "../../cache/CacheService.ts"
+import * as Arguments from "../../cache/requests/Arguments.ts"
 
 type Options<Name extends string> =
   & { readonly prefix: string }

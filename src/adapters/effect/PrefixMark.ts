@@ -4,7 +4,7 @@
  */
 import { Effect, Option, Stream } from "effect"
 import * as RaftCache from "../../cache/Api.ts"
-import * as Keys from "../../cache/Keys.ts"
+import * as Keys from "../../cache/keys/Keys.ts"
 import * as StoredRequest from "./StoredRequest.ts"
 import { WORKFLOW } from "./WorkflowRetention.ts"
 

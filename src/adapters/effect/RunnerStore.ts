@@ -7,7 +7,7 @@ import * as RunnerStorage from "effect/cluster/RunnerStorage"
 import * as AdapterService from "../../cache/AdapterService.ts"
 import * as RaftCache from "../../cache/Api.ts"
 import type { DurationInput } from "../../cache/CacheService.ts"
-import * as Lease from "../../cache/Lease.ts"
+import * as Lease from "../../cache/locks/Lease.ts"
 import * as Listing from "./Listing.ts"
 import * as Options from "./Options.ts"
 

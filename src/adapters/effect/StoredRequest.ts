@@ -6,7 +6,7 @@ import { Option, Result } from "effect"
 import type * as Envelope from "effect/cluster/Envelope"
 import type * as MessageStorage from "effect/cluster/MessageStorage"
 import * as RaftCache from "../../cache/Api.ts"
-import * as CollectionCalls from "../../cache/CollectionCalls.ts"
+import * as CollectionCalls from "../../cache/collections/CollectionCalls.ts"
 import * as Names from "./Names.ts"
 
 export type Message = Envelope.Encoded

@@ -12,7 +12,7 @@
  */
 import { Duration, Effect, Option, Predicate, Result, Schedule, Stream } from "effect"
 import * as RaftCache from "../../cache/Api.ts"
-import * as Keys from "../../cache/Keys.ts"
+import * as Keys from "../../cache/keys/Keys.ts"
 import type { Request, Table } from "./StoredRequest.ts"
 import * as StoredRequest from "./StoredRequest.ts"
 

@@ -1,10 +1,10 @@
 /** Checks the arguments of `cachedCalls` and of its calls (api/CachedCalls.ts). */
 import { Predicate, Result } from "effect"
 import * as CachedCalls from "../../api/CachedCalls.ts"
-import * as Arguments from "../Arguments.ts"
 import type { Invalid } from "../CacheError.ts"
 import type { DurationInput } from "../CacheService.ts"
-import * as CallOptions from "../CallOptions.ts"
+import * as Arguments from "../requests/Arguments.ts"
+import * as CallOptions from "../requests/CallOptions.ts"
 import * as Names from "./Names.ts"
 
 type Checked = Result.Result<unknown, Invalid>

@@ -5,10 +5,10 @@
 import { Cause, Context, Effect, Exit, Tracer } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
 import type { Cancel } from "../../access/Access.ts"
-import type { Call, Values } from "../../access/loading/Ports.ts"
 import * as Tracing from "../../api/Tracing.ts"
 import { Invalid, Unavailable } from "../CacheError.ts"
-import * as Traces from "../Traces.ts"
+import * as Traces from "../requests/Traces.ts"
+import type { Call, Values } from "./loader/Ports.ts"
 
 /** The one object that all events of a call get. */
 interface Published {

@@ -2,8 +2,8 @@
 import { Result } from "effect"
 import type { Key } from "../../contract/Key.ts"
 import * as TagKeys from "../../contract/TagKeys.ts"
-import * as Arguments from "../Arguments.ts"
 import type { Invalid } from "../CacheError.ts"
+import * as Arguments from "../requests/Arguments.ts"
 
 type Checked<A> = Result.Result<A, Invalid>
 

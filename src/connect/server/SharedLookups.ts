@@ -4,8 +4,8 @@
  * fails another one, nor delays a short one until a later write is applied.
  */
 import type { Fetch, Fetched } from "../../access/Access.ts"
-import * as Queries from "../../access/node/Queries.ts"
-import * as StoreReads from "../../access/node/StoreReads.ts"
+import * as Queries from "../../access/replica/Queries.ts"
+import * as StoreReads from "../../access/replica/StoreReads.ts"
 import type { Key } from "../../contract/Key.ts"
 import { tooLarge } from "../../contract/replies/ErrorTexts.ts"
 import type { Rights } from "../../kv/acl/Permissions.ts"

@@ -2,7 +2,7 @@
  * Finds the application leases (Leases.ts) that were not renewed in time. Only the leader does
  * this, and proposes to end them (`Chore` in service/StateMachine.ts). For the leader, the TTL of a
  * lease begins when the leader applies the renewal. For the holder, it begins earlier, when the
- * holder sends the renewal (access/leases/LeaseKeeper.ts). For a new leader, all TTLs begin anew,
+ * holder sends the renewal (cache/locks/LeaseKeeper.ts). For a new leader, all TTLs begin anew,
  * so that holders can renew their leases after an election.
  *
  * The time is that of a monotonic clock: a wall clock that is set forward must not end a lease.

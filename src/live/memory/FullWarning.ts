@@ -3,7 +3,7 @@
  * cannot: it follows from the log, which has the limit but not its reason.
  */
 import { Effect, Layer } from "effect"
-import { LocalStore } from "../../access/node/LocalStore.ts"
+import { LocalStore } from "../../access/replica/LocalStore.ts"
 import type { Store } from "../../kv/store/Store.ts"
 import * as MachineMemory from "./MachineMemory.ts"
 

@@ -5,7 +5,7 @@
  */
 import { Effect, Layer } from "effect"
 import { Buffer } from "node:buffer"
-import { LocalStore } from "../../access/node/LocalStore.ts"
+import { LocalStore } from "../../access/replica/LocalStore.ts"
 import { Node } from "../../node/Node.ts"
 
 export const POLL_MILLIS = 1_000

@@ -3,7 +3,7 @@
  * if there is one.
  */
 import { Context, Effect, Layer, Option, type Scope } from "effect"
-import { LocalStore, type NodeStore } from "../../access/node/LocalStore.ts"
+import { LocalStore, type NodeStore } from "../../access/replica/LocalStore.ts"
 import { Node } from "../../node/Node.ts"
 import * as InfoText from "./InfoText.ts"
 import * as Metric from "./Metric.ts"

@@ -13,7 +13,7 @@
  * log shows the state at its own log index, but its reply is written later. If a key changes in
  * between, the client is notified directly after the reply.
  */
-import { limitsOf, TrackingTable } from "../../access/node/TrackingTable.ts"
+import { limitsOf, TrackingTable } from "../../access/replica/TrackingTable.ts"
 import type { Key } from "../../contract/Key.ts"
 import type { Observer } from "../../kv/store/Events.ts"
 import type { Store } from "../../kv/store/Store.ts"

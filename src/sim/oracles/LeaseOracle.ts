@@ -1,6 +1,6 @@
 /**
  * Checks the guarantees of application leases, and of cached values that one process computes for
- * all others (access/leases). The holder of a lease must be told to stop before the next holder
+ * all others (cache/locks). The holder of a lease must be told to stop before the next holder
  * begins. No program may get a value that was computed before the key was invalidated.
  */
 import type { World } from "../engine/World.ts"

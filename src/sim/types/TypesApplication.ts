@@ -4,7 +4,7 @@
  * replies are right. So its model is not written a second time. It is the same code without faults,
  * pauses and snapshots, and with another layout of memory, on which no reply may depend.
  */
-import { NodeStore } from "../../access/node/LocalStore.ts"
+import { NodeStore } from "../../access/replica/LocalStore.ts"
 import type { Batches, Limits } from "../../kv/Limits.ts"
 import * as Layout from "../../kv/memory/Layout.ts"
 import type { Application } from "../Application.ts"

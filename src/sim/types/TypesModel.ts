@@ -2,7 +2,7 @@
  * The model of the application "types": the store's own code, without faults and pauses. Only the
  * rule by which the log decides a long script is written a second time (kv/scripts/Trial.ts).
  */
-import type { NodeStore } from "../../access/node/LocalStore.ts"
+import type { NodeStore } from "../../access/replica/LocalStore.ts"
 import * as Latin1 from "../../base/bytes/Latin1.ts"
 import type { StepsTo } from "../../base/Steps.ts"
 import * as Command from "../../contract/Command.ts"

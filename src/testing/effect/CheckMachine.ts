@@ -1,8 +1,8 @@
 /** Tests an application's own state machine on simulated clusters under faults. */
 import { Arbitrary, Effect, Result } from "effect"
 import type * as Api from "../../api/Machine.ts"
-import type { SchemaOf } from "../../cache/Schemas.ts"
-import * as StoredJson from "../../cache/StoredJson.ts"
+import type { SchemaOf } from "../../cache/collections/Schemas.ts"
+import * as StoredJson from "../../cache/collections/StoredJson.ts"
 import { rulesOf } from "../../effect/Rules.ts"
 import type { StateMachine } from "../../effect/StateMachine.ts"
 import * as Check from "../../sim/Check.ts"

@@ -5,7 +5,7 @@
  */
 import type { Scope } from "effect"
 import { Context, Effect } from "effect"
-import type { NodeStore } from "../../access/node/LocalStore.ts"
+import type { NodeStore } from "../../access/replica/LocalStore.ts"
 import * as Latin1 from "../../base/bytes/Latin1.ts"
 import { ClusterSubscriptions } from "../../live/ClusterSubscriptions.ts"
 import * as Monitor from "../../live/metrics/Monitor.ts"

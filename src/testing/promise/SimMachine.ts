@@ -1,7 +1,7 @@
 /**
  * A machine of a simulation: the processes of the application that run on it one after another, and
  * perhaps a node. To the application, a node is part of its process: they crash, pause and stop
- * together. Only `close` stops the node alone (EmbeddedNode.ts).
+ * together. Only `close` stops the node alone (EmbeddedNodes.ts).
  */
 import { Effect } from "effect"
 import { constants } from "node:os"

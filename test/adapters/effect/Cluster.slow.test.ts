@@ -27,9 +27,9 @@ import { Rpc } from "effect/rpc"
 import { TestClock } from "effect/testing"
 import { vi } from "vitest"
 import { layerMessageStorage, layerRunnerStorage } from "../../../src/adapters/effect/Cluster.ts"
-import * as Keys from "../../../src/cache/Keys.ts"
+import * as Keys from "../../../src/cache/keys/Keys.ts"
 import * as RaftCache from "../../../src/cache/RaftCache.ts"
-import * as Requests from "../../../src/cache/Requests.ts"
+import * as Requests from "../../../src/cache/requests/Requests.ts"
 import * as Command from "../../../src/contract/Command.ts"
 import * as LeaseNames from "../../../src/contract/LeaseNames.ts"
 import * as ClusterTest from "../../../src/testing/effect/ClusterTest.ts"
@@ -130,7 +130,7 @@ describe("a runner that was killed", () => {
 
   it.effect("does not lock a shard that goes to another runner while it asks", () =>
     Effect.gen(function*() {
-      const { leases, local, write } = yield* Requests.ofService
+      const { backend: { local }, leases, write } = yield* Requests.ofService
       const { node, store } = local!
       const storage = yield* another
       yield* storage.acquire(ann.address, shards(9))

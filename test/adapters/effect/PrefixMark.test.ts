@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Option, Stream } from "effect"
 import { vi } from "vitest"
-import * as PrefixKeys from "../../../src/access/PrefixKeys.ts"
 import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.ts"
-import * as Keys from "../../../src/cache/Keys.ts"
+import * as Keys from "../../../src/cache/keys/Keys.ts"
+import * as PrefixKeys from "../../../src/cache/keys/PrefixKeys.ts"
 import * as RaftCache from "../../../src/cache/RaftCache.ts"
 import { layerCache } from "../../entrances/Connected.ts"
 

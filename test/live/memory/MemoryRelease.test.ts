@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
-import { LocalStore } from "../../../src/access/node/LocalStore.ts"
+import { LocalStore } from "../../../src/access/replica/LocalStore.ts"
 import { Drops, LARGE_BYTES as LARGE } from "../../../src/kv/store/Drops.ts"
 import * as MemoryRelease from "../../../src/live/memory/MemoryRelease.ts"
 import { Node } from "../../../src/node/Node.ts"
