@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { mkdtempDisposableSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { expect, it, onTestFinished } from "vitest"
+import { expect, it } from "vitest"
 import { runScript } from "./Script.ts"
 
 const root = join(import.meta.dirname, "..")
@@ -19,9 +19,8 @@ await [property].forEach(fc.assert) // wrong
 `
 
 it("the linter finds each runner of fast-check that is not awaited", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "raftcache-lint-"))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const file = join(folder, "example.mjs")
+  using folder = mkdtempDisposableSync(join(tmpdir(), "raftcache-lint-"))
+  const file = join(folder.path, "example.mjs")
   writeFileSync(file, CODE)
   const words = ["--config", ".oxlintrc.json", "--format", "unix", file]
   const { status, stdout } = await runScript(root, "node_modules/oxlint/bin/oxlint", words)

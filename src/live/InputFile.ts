@@ -40,6 +40,5 @@ const streamed = new Map<string, Promise<string>>()
 
 export const readText = async (path: string, limitBytes: number): Promise<string> => {
   if (!await isStream(path)) return readAll(path, limitBytes)
-  if (!streamed.has(path)) streamed.set(path, readAll(path, limitBytes))
-  return streamed.get(path)!
+  return streamed.getOrInsertComputed(path, () => readAll(path, limitBytes))
 }

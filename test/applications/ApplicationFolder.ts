@@ -2,12 +2,11 @@
  * Folders of applications that have installed the package, without npm. Needs the built package.
  */
 import { spawnSync } from "node:child_process"
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { cpSync, mkdirSync, mkdtempDisposableSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
-import { fileURLToPath } from "node:url"
 
-const ROOT = fileURLToPath(new URL("../..", import.meta.url))
+const ROOT = join(import.meta.dirname, "../..")
 
 const SETTINGS = {
   compilerOptions: {
@@ -45,13 +44,9 @@ export const withApplication = <A>(
   packages: ReadonlyArray<string>,
   use: (folder: string) => A
 ): A => {
-  const folder = mkdtempSync(join(tmpdir(), "raftcache-application-"))
-  try {
-    installIn(folder, packages)
-    return use(folder)
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "raftcache-application-"))
+  installIn(folder.path, packages)
+  return use(folder.path)
 }
 
 /** Compiles the modules in the folder to `dist`. Returns the errors, one a line. */

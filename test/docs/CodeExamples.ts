@@ -3,11 +3,10 @@
  */
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import { compileIn, withApplication } from "../applications/ApplicationFolder.ts"
 import { exportsOf } from "./PublicExports.ts"
 
-const ROOT = fileURLToPath(new URL("../..", import.meta.url))
+const ROOT = join(import.meta.dirname, "../..")
 
 /** The names by the module that exports them. */
 type Modules = Readonly<Record<string, ReadonlyArray<string>>>

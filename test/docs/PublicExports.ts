@@ -1,9 +1,8 @@
 /** The exports of a module, read from its source. */
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 
-const SOURCE = fileURLToPath(new URL("../../src", import.meta.url))
+const SOURCE = join(import.meta.dirname, "../../src")
 
 const DECLARATION = /export (?:declare )?(?:const|function|class|interface|type) (\w+)/g
 const LIST = /export (?:type )?\{([^}]*)\} from/g

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { read, root } from "./Markdown.ts"
 
@@ -8,12 +8,8 @@ export const recipeOf = async <Exports>(section: string): Promise<Exports> => {
   const [, code = ""] = /^```js\n([^]*?)^```/m.exec(text) ?? []
   // Within the project, so that the program gets the Effect of the test.
   mkdirSync(join(root, "coverage"), { recursive: true })
-  const folder = mkdtempSync(join(root, "coverage/recipe-"))
-  try {
-    const file = join(folder, "recipe.mjs")
-    writeFileSync(file, code.replace(`from "raftcache"`, `from "../../src/index.ts"`))
-    return await import(file)
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+  using folder = mkdtempDisposableSync(join(root, "coverage/recipe-"))
+  const file = join(folder.path, "recipe.mjs")
+  writeFileSync(file, code.replace(`from "raftcache"`, `from "../../src/index.ts"`))
+  return await import(file)
 }

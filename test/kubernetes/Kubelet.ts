@@ -117,8 +117,7 @@ export class Kubelet {
     }
     await Promise.all(own.map(async (resource) => {
       const { deletionGracePeriodSeconds, deletionTimestamp, name, uid } = resource.metadata
-      const pod = this.pods.get(name) ?? new Pod(this, resource)
-      this.pods.set(name, pod)
+      const pod = this.pods.getOrInsertComputed(name, () => new Pod(this, resource))
       if (deletionTimestamp === undefined) await pod.reconcile()
       else if (!pod.isRunning) {
         await api("DELETE", `${path}/${name}`, { gracePeriodSeconds: 0, preconditions: { uid } })

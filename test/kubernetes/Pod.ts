@@ -3,7 +3,7 @@
  * run.
  */
 import { spawn } from "node:child_process"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { formatAddress } from "../../src/service/Members.ts"
 import { readDeployFile } from "../process/deploy/Recipes.ts"
 import { Program } from "../process/Program.ts"
@@ -12,7 +12,7 @@ import { api } from "./Api.ts"
 import type { Kubelet } from "./Kubelet.ts"
 import { USER, writeSecret } from "./Volumes.ts"
 
-const CONTAINER = fileURLToPath(new URL("container.sh", import.meta.url))
+const CONTAINER = join(import.meta.dirname, "container.sh")
 const BACK_OFF_MILLIS = 10_000
 const IMAGE_VARIABLES = {
   PATH: "/opt/bin:/usr/sbin:/usr/bin:/sbin:/bin",

@@ -7,7 +7,6 @@ import { once } from "node:events"
 import * as FileSystem from "node:fs/promises"
 import * as Net from "node:net"
 import * as Path from "node:path"
-import { fileURLToPath } from "node:url"
 import * as FolderLock from "../../src/live/FolderLock.ts"
 import * as StorageFailure from "../../src/node/log/StorageFailure.ts"
 import { isInstalled } from "../Installed.ts"
@@ -39,7 +38,7 @@ const holder = (folder: string, workFolder: string) =>
   Effect.acquireRelease(
     Effect.promise(async () => {
       const script = Path.join(workFolder, "holder.mjs")
-      const source = fileURLToPath(new URL("./FolderHolder.ts", import.meta.url))
+      const source = Path.join(import.meta.dirname, "FolderHolder.ts")
       await build({
         entryPoints: [source],
         outfile: script,

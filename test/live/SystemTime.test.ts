@@ -21,8 +21,7 @@ describe("a timer", () => {
   })
 
   it("does not keep the context of its caller once it has run", async () => {
-    let ring = (): void => {}
-    const rung = new Promise<void>((resolve) => ring = resolve)
+    const { promise: rung, resolve: ring } = Promise.withResolvers<void>()
     const { cancel, context } = inContext(() => SystemTime.after(1, ring))
     await rung
     expect(await aliveAfterCollection(context)).toBeUndefined()

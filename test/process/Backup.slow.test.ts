@@ -2,7 +2,6 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import * as FileSystem from "node:fs"
 import * as Path from "node:path"
-import { fileURLToPath } from "node:url"
 import { into, restore } from "./Backups.ts"
 import type { Node } from "./Cluster.ts"
 import { cleanUp, Cluster, raftInfo, temporaryFolder } from "./Cluster.ts"
@@ -16,7 +15,7 @@ import * as Tool from "./Tool.ts"
 afterEach(cleanUp)
 
 /** A backup in format 1. Every later version must restore it. */
-const FIXTURE = fileURLToPath(new URL("../folders/format-1.backup", import.meta.url))
+const FIXTURE = Path.join(import.meta.dirname, "../folders/format-1.backup")
 
 const FAR_MILLIS = 4_102_444_800_000
 

@@ -1,6 +1,5 @@
 /** A cluster of three applications with embedded nodes (EmbeddedMember.mjs). */
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import { freePorts, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
@@ -8,7 +7,7 @@ export const APIS = ["promise", "effect"] as const
 
 const IDS = ["n1", "n2", "n3"]
 
-const script = fileURLToPath(new URL("EmbeddedMember.mjs", import.meta.url))
+const script = join(import.meta.dirname, "EmbeddedMember.mjs")
 
 export interface Member {
   readonly program: Program

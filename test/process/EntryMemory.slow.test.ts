@@ -1,6 +1,6 @@
 /** Single requests that handle much data, on a node with a small heap. */
 import { afterEach, describe, expect, it } from "@effect/vitest"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { DROPPED } from "../../src/contract/replies/ErrorTexts.ts"
 import { cleanUp, Cluster } from "./Cluster.ts"
 import { Program } from "./Program.ts"
@@ -44,7 +44,7 @@ describe("a node with a small heap", () => {
   })
 
   it("does not tell its own application that such a request was invalid", async () => {
-    const script = fileURLToPath(new URL("members/dropped.mjs", import.meta.url))
+    const script = join(import.meta.dirname, "members/dropped.mjs")
     await new Program([], { ...program, script }).said(/UnknownOutcome: the request was executed/)
   })
 

@@ -1,5 +1,5 @@
 /** A running program of docs/examples. */
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { assert } from "vitest"
 import { Program } from "./Program.ts"
 
@@ -7,7 +7,7 @@ import { Program } from "./Program.ts"
 const A_WHILE = 20
 
 export const pathOf = (name: string): string =>
-  fileURLToPath(new URL(`../../docs/examples/${name}.mjs`, import.meta.url))
+  join(import.meta.dirname, `../../docs/examples/${name}.mjs`)
 
 export class Example {
   readonly #program: Program

@@ -5,7 +5,7 @@
  */
 import { afterEach, assert, it } from "@effect/vitest"
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { gunzipSync } from "node:zlib"
 import { cleanUp, freePorts, Node, temporaryFolder } from "./Cluster.ts"
 import { Refusal } from "./RespClient.ts"
@@ -15,7 +15,7 @@ afterEach(cleanUp)
 const LOG = "000000000001.log"
 
 const unpacked = (): string => {
-  const from = fileURLToPath(new URL("../folders/fcb4abf-large-answer", import.meta.url))
+  const from = join(import.meta.dirname, "../folders/fcb4abf-large-answer")
   const to = temporaryFolder()
   for (const file of ["identity", "peers"]) copyFileSync(`${from}/${file}`, `${to}/${file}`)
   writeFileSync(`${to}/${LOG}`, gunzipSync(readFileSync(`${from}/${LOG}.gz`)))

@@ -2,14 +2,13 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
-import { fileURLToPath } from "node:url"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
 import type { Node } from "./Cluster.ts"
 import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
-const script = fileURLToPath(new URL("members/near.mjs", import.meta.url))
+const script = join(import.meta.dirname, "members/near.mjs")
 
 const MAX_AGE_MILLIS = 300
 

@@ -3,12 +3,12 @@
  * logs the number of clients that it accepts.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 import { Refusal, RespClient } from "./RespClient.ts"
 
-const MAIN = fileURLToPath(new URL("../../dist/main.js", import.meta.url))
+const MAIN = join(import.meta.dirname, "../../dist/main.js")
 const FILES = 200
 
 /** More than one log segment, so that the node opens files while all clients are connected. */

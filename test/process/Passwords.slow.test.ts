@@ -5,14 +5,13 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import * as Path from "node:path"
-import { fileURLToPath } from "node:url"
 import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 import { Refusal, RespClient } from "./RespClient.ts"
 
 afterEach(cleanUp)
 
-const MAIN = fileURLToPath(new URL("../../dist/main.js", import.meta.url))
+const MAIN = Path.join(import.meta.dirname, "../../dist/main.js")
 
 const PASSWORD = "pässword with spaces"
 

@@ -5,10 +5,10 @@
 import type { ChildProcess } from "node:child_process"
 import { spawn } from "node:child_process"
 import { existsSync } from "node:fs"
+import { join } from "node:path"
 import { createInterface } from "node:readline"
-import { fileURLToPath } from "node:url"
 
-export const MAIN = fileURLToPath(new URL("../../dist/main.js", import.meta.url))
+export const MAIN = join(import.meta.dirname, "../../dist/main.js")
 
 export interface Ending {
   /** Null if it was ended by a signal. */

@@ -6,7 +6,6 @@ import { once } from "node:events"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import * as Tls from "node:tls"
-import { fileURLToPath } from "node:url"
 import { clusterIdOf } from "../../src/live/NodeOptions.ts"
 import * as Members from "../../src/service/Members.ts"
 import { authority } from "../live/Certificates.ts"
@@ -155,7 +154,7 @@ describe("nodes with a secret", () => {
 
   it("work together, whether they are servers or embedded by any API", async () => {
     const { nodes: [server], peers } = await nodesOf(withSecret(), ...APIS.map(() => []))
-    const script = fileURLToPath(new URL("EmbeddedMember.mjs", import.meta.url))
+    const script = join(import.meta.dirname, "EmbeddedMember.mjs")
     const embedded = APIS.map((api, at) => {
       const options = { id: `n${at + 2}`, peers, data: temporaryFolder(), secret: SECRET }
       return new Program([api, "0", JSON.stringify(options)], { script })

@@ -46,7 +46,7 @@ it("a cluster changes from the clear to a secret to a new one, and loses no writ
       const doctor = new Program(["doctor", "--wait", "60s", "--at", `127.0.0.1:${node.redisPort}`])
       assert.strictEqual((await doctor.ended).code, 0, doctor.output)
       modes.set(node, mode)
-      const isOpen = [...modes.values()].some((each) => each !== "require")
+      const isOpen = modes.values().some((each) => each !== "require")
       assert.match(
         doctor.standardOutput,
         isOpen ? /^n\d is the leader, but .* peer port/ : /^all is well/

@@ -3,11 +3,11 @@
  * place orders. Its tests on simulated clusters are in its own folder.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
-const script = fileURLToPath(new URL("../../docs/examples/service/run.mjs", import.meta.url))
+const script = join(import.meta.dirname, "../../docs/examples/service/run.mjs")
 
 const IDS = ["n1", "n2", "n3"] as const
 

@@ -4,7 +4,6 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { existsSync, readFileSync } from "node:fs"
 import { dirname, join, resolve } from "node:path"
-import { fileURLToPath } from "node:url"
 import { cleanUp, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
@@ -75,7 +74,7 @@ describe("raftcache sim (built by npm run build)", () => {
   })
 
   it("is not loaded when a node starts", () => {
-    const dist = fileURLToPath(new URL("../../dist", import.meta.url))
+    const dist = join(import.meta.dirname, "../../dist")
     const texts = new Map<string, string>()
     const load = (file: string): void => {
       if (texts.has(file)) return

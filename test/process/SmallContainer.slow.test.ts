@@ -1,7 +1,7 @@
 /** A node with a small heap, which is told that its container is small. No client ends it. */
 import { once } from "node:events"
 import * as Net from "node:net"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { afterEach, assert, describe, it } from "vitest"
 import * as MemoryShares from "../../src/base/MemoryShares.ts"
 import type { Node } from "./Cluster.ts"
@@ -81,7 +81,7 @@ describe("a node in a small container", () => {
 
   it("tracks no more for near caches than its share", async () => {
     const { client, node } = await start()
-    const script = fileURLToPath(new URL("members/lookups.mjs", import.meta.url))
+    const script = join(import.meta.dirname, "members/lookups.mjs")
     await new Program([`127.0.0.1:${node.redisPort}`], { script }).said(/looked up/)
     assert.closeTo(await figure(client, "mem_tracking"), shares.trackingBytes, 5_000)
     assert.isAbove(await figure(client, "near_tracking_keys"), 1_000)

@@ -3,12 +3,12 @@
  * simulated ones.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
 const scriptOf = (name: string): string =>
-  fileURLToPath(new URL(`../../docs/examples/bank/${name}.mjs`, import.meta.url))
+  join(import.meta.dirname, `../../docs/examples/bank/${name}.mjs`)
 
 /** Number of transfers that a process makes before it prints a line. */
 const STEP = 20

@@ -2,12 +2,11 @@
 import { buildSync } from "esbuild"
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import { afterEach, assert, describe, it } from "vitest"
 import { cleanUp, freePorts, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
-const root = fileURLToPath(new URL("../..", import.meta.url))
+const root = join(import.meta.dirname, "../..")
 
 /** Writes an application beside the package. Its `options` are those of a single node. */
 const application = async (code: string) => {

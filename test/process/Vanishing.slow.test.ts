@@ -1,12 +1,12 @@
 /** What a cluster keeps for clients that end without `close()`. */
 import { afterEach, assert, expect, it } from "@effect/vitest"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { IDLE_MILLIS } from "../../src/contract/ClientCommand.ts"
 import type { Node } from "./Cluster.ts"
 import { cleanUp, Cluster } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
-const script = fileURLToPath(new URL("VanishingClients.mjs", import.meta.url))
+const script = join(import.meta.dirname, "VanishingClients.mjs")
 
 /** A process with all clients at once would need most of a core to keep them alive. */
 const PROCESSES = 10

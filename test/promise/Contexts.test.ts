@@ -86,8 +86,7 @@ it.live("the timers, sockets and log of a node have nobody's context", () =>
     const peers = `n1=127.0.0.1:${yield* freePort}`
     const redis = { port: yield* freePort }
     const contexts = new Map<string, Set<string | undefined>>()
-    const note = (what: string) =>
-      void contexts.set(what, (contexts.get(what) ?? new Set()).add(user.getStore()))
+    const note = (what: string) => void contexts.getOrInsert(what, new Set()).add(user.getStore())
     const hook = createHook({
       init: (_, type) => ["Immediate", "TCPSERVERWRAP", "Timeout"].includes(type) && note(type)
     })

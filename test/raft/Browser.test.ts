@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { buildSync } from "esbuild"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { createContext, runInContext } from "node:vm"
 import type * as Core from "../../src/raft/index.ts"
 
-const entrance = fileURLToPath(new URL("../../src/raft/index.ts", import.meta.url))
+const entrance = join(import.meta.dirname, "../../src/raft/index.ts")
 
 /** Loads the core as a browser does: in a realm that has only the language itself. */
 const loadBare = (): typeof Core => {

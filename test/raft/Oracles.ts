@@ -160,8 +160,7 @@ export class Oracles {
   }
 
   #elected({ config: { id }, state: { log, term } }: Shell): void {
-    insist((this.#leaders.get(term) ?? id) === id, "one leader a term", term)
-    this.#leaders.set(term, id)
+    insist(this.#leaders.getOrInsert(term, id) === id, "one leader a term", term)
     for (const { entry, inTerm } of this.#committed) {
       const isThere = log.at(entry.index)?.term === entry.term
       insist(isThere || inTerm >= term, "a leader has every entry committed before", entry)
@@ -249,8 +248,7 @@ export class Oracles {
     const isDurable = hardState.term === term && hardState.vote === candidate
     insist(isDurable, "a promised vote is durable", hardState)
     const key = `${term} ${voter}`
-    insist((this.#votes.get(key) ?? candidate) === candidate, "one vote a term", term)
-    this.#votes.set(key, candidate)
+    insist(this.#votes.getOrInsert(key, candidate) === candidate, "one vote a term", term)
   }
 
   #answered({ config: { id }, state: { applied } }: Shell, { outcome, ref }: Reply): void {

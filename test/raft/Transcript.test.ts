@@ -5,10 +5,10 @@
  */
 import { describe, expect, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import * as Transcript from "./Transcript.ts"
 
-const folder = fileURLToPath(new URL("./transcripts/", import.meta.url))
+const folder = join(import.meta.dirname, "transcripts/")
 
 describe("the transcript", () => {
   it.each(readdirSync(folder).sort())("%s", async (file) => {

@@ -12,7 +12,7 @@ type Transfer = (balances: Map<string, number>, from: string, to: string, amount
 /** A state machine. Its replies depend only on the commands that it has received. */
 const machine = (transfer: Transfer): Application.Machine => {
   const balances = new Map(owners.map((owner) => [owner, OPENING]))
-  const total = () => [...balances.values()].reduce((sum, each) => sum + each, 0)
+  const total = () => balances.values().reduce((sum, each) => sum + each, 0)
   return {
     apply: (command) => {
       const [from = "", to = "", amount = ""] = decode(command).split(" ")

@@ -1,12 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { readFileSync } from "node:fs"
-import { fileURLToPath } from "node:url"
 import { Check, Replay, Simulation } from "../../src/sim/index.ts"
 import { bank, careful, careless } from "./Bank.ts"
 
-const read = (path: string): string =>
-  readFileSync(fileURLToPath(new URL(path, import.meta.url)), "utf8")
+const read = (path: string): string => readFileSync(new URL(path, import.meta.url), "utf8")
 
 const failureOf = (options: Check.Options): Check.CheckFailure => {
   try {

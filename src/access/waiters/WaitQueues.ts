@@ -25,9 +25,8 @@ export class WaitQueues<A> {
   /** Returns the lines that the waiter has joined. */
   join(waiter: A, { keys, line: name }: Place): ReadonlyArray<Line<A>> {
     return keys.map((key) => {
-      const lines = this.#byKey.get(key) ?? new Map<string, Line<A>>()
-      const line = lines.get(name) ?? { key, waiters: new Set<A>() }
-      this.#byKey.set(key, lines.set(name, line))
+      const lines = this.#byKey.getOrInsertComputed(key, () => new Map())
+      const line = lines.getOrInsertComputed(name, () => ({ key, waiters: new Set() }))
       line.waiters.add(waiter)
       return line
     })

@@ -58,7 +58,7 @@ class Unfinished implements Listing.Copy<Request> {
     if (this.#isFar(request)) return void this.#far.set(id, request)
     const shard = shardOf(request)
     this.#shards.set(id, shard)
-    this.#near.set(shard, (this.#near.get(shard) ?? new Map<string, Request>()).set(id, request))
+    this.#near.getOrInsertComputed(shard, () => new Map()).set(id, request)
   }
 
   delete(id: string): void {
@@ -87,8 +87,8 @@ class Unfinished implements Listing.Copy<Request> {
       .take(limit ?? Infinity)
       .toArray()
     for (const { envelope } of found) {
-      const claims = this.#claims.get(envelope.requestId) ?? new Map<string, number>()
-      this.#claims.set(envelope.requestId, claims.set(StoredRequest.idOf(envelope), now))
+      const claims = this.#claims.getOrInsertComputed(envelope.requestId, () => new Map())
+      claims.set(StoredRequest.idOf(envelope), now)
     }
     return found
   }
@@ -130,7 +130,7 @@ class Index implements Listing.Copy<Request> {
     if (!isIndexed(envelope.address.entityType, envelope.tag)) return
     const entity = StoredRequest.entityOf(envelope.address)
     this.#entities.set(id, entity)
-    this.#ids.set(entity, (this.#ids.get(entity) ?? new Set<string>()).add(id))
+    this.#ids.getOrInsertComputed(entity, () => new Set()).add(id)
   }
 
   delete(id: string): void {

@@ -150,7 +150,7 @@ class Dependencies {
     }
     if (run === undefined) return void this.#runs.delete(request)
     this.#runs.set(request, run)
-    this.#requests.set(run, (this.#requests.get(run) ?? new Set<string>()).add(request))
+    this.#requests.getOrInsertComputed(run, () => new Set()).add(request)
   }
 
   on(run: string): Iterable<string> {

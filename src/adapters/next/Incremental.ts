@@ -244,9 +244,9 @@ class Incremental implements IncrementalHandler {
     const { entry, revision, ticket } = found
     if (revision !== undefined) void this.#parts.prerenders.tell()
     if (kind === "IMAGE" || (entry !== undefined && ticket === undefined)) return found
-    if (!this.#asked.has(name)) this.#asked.set(name, { atMillis, ticket: undefined })
+    const asked = this.#asked.getOrInsert(name, { atMillis, ticket: undefined })
     if (ticket === undefined) return found
-    this.#asked.get(name)!.ticket = ticket
+    asked.ticket = ticket
     // A stale value is replaced after the response, and so is the stale data of a stale page.
     if (found.isStale === true) return found
     if (kind === "FETCH") afterData(this.#parts.internals, ticket.release)

@@ -28,7 +28,7 @@ export const onResponse = (headers: object | undefined, listener: Listener): voi
   if (headers === undefined) return
   if (!isSubscribed) subscribe("http.server.response.finish", finished)
   isSubscribed = true
-  if (listeners.get(headers)?.push(listener) === undefined) listeners.set(headers, [listener])
+  listeners.getOrInsert(headers, []).push(listener)
 }
 
 export const afterPage = (headers: object | undefined, work: () => void): void =>

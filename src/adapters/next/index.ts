@@ -102,6 +102,5 @@ export const nextCache = (
   if (typeof cache !== "function") return make(() => cache, prefix, options)
   const made: Map<string, NextCache> = Reflect.get(globalThis, MADE) ?? new Map()
   Reflect.set(globalThis, MADE, made)
-  if (!made.has(prefix)) made.set(prefix, make(cache, prefix, options))
-  return made.get(prefix)!
+  return made.getOrInsertComputed(prefix, () => make(cache, prefix, options))
 }

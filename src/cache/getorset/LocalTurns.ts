@@ -62,8 +62,7 @@ export class LocalTurns {
 
   #join(key: Key, arrival: number): Turn {
     const caller: Caller = { arrival, begins: Deferred.makeUnsafe() }
-    const queue = this.#queues.get(key) ?? new Set()
-    this.#queues.set(key, queue.add(caller))
+    const queue = this.#queues.getOrInsertComputed(key, () => new Set()).add(caller)
     if (queue.size === 1) begin(caller)
     const leave = (): void => {
       if (!queue.delete(caller)) return

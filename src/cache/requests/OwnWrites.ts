@@ -120,10 +120,9 @@ export class OwnWrites {
   }
 
   counting(key: Key): Counter {
-    const counter = this.#counters.get(key) ?? { calls: 0, overwrites: 0 }
+    const counter = this.#counters.getOrInsert(key, { calls: 0, overwrites: 0 })
     const before = counter.overwrites + this.#flushes
     counter.calls++
-    this.#counters.set(key, counter)
     return {
       isOverwritten: () => counter.overwrites + this.#flushes > before,
       end: () => void (--counter.calls === 0 && this.#counters.delete(key))

@@ -25,8 +25,7 @@ export class Alarms {
   /** `work` must not throw. */
   after(millis: number, work: () => void): Cancel {
     const alarm = { atMillis: this.#parts.nowMillis() + millis, work }
-    const alarms = this.#byDelay.get(millis) ?? new Set()
-    this.#byDelay.set(millis, alarms.add(alarm))
+    const alarms = this.#byDelay.getOrInsertComputed(millis, () => new Set()).add(alarm)
     this.#arm(alarm.atMillis)
     return () => {
       this.#remove(millis, alarms, alarm)

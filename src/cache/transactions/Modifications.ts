@@ -270,8 +270,7 @@ const join = (requests: Requests.Requests, key: Key, caller: Caller): Pending<Wr
     scheduler.afterIo(() => caller.fail(CacheError.unavailable(refusal)))
     return { cancel: () => {}, late: () => Senders.late(local?.node) }
   }
-  if (!lines.has(key)) lines.set(key, new Line(requests, key))
-  return lines.get(key)!.add(caller)
+  return lines.getOrInsertComputed(key, () => new Line(requests, key)).add(caller)
 }
 
 /** Replaces the value of a key, and keeps its TTL. `change` runs in the context of the caller. */

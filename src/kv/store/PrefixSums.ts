@@ -28,7 +28,7 @@ export const page = (store: Store, cursor: number, prefix: Key) => {
     const [{ name }, bytes] = [record, store.sizeOf(record)]
     const colon = name.slice(prefix.length, prefix.length + PART_LIMIT_BYTES).indexOf(":")
     const group = name.slice(0, prefix.length + colon + 1)
-    const sum = sums.get(group) ?? sums.set(group, [0, 0, 0]).get(group)!
+    const sum = sums.getOrInsert(group, [0, 0, 0])
     sum[0]++
     sum[1] += bytes
     if (Eviction.mayEvict(store, current, record)) sum[2] += bytes

@@ -30,10 +30,8 @@ export class PasswordChecks {
 
   add(name: string, password: string, attempt: Attempt, run: Check["run"]): void {
     if (this.#waiting.size === 0) this.#soon(() => this.#next())
-    const checks = this.#waiting.get(name) ?? new Map<string, Check>()
-    const check = checks.get(password) ?? { run, attempts: [] }
-    check.attempts.push(attempt)
-    this.#waiting.set(name, checks.set(password, check))
+    const checks = this.#waiting.getOrInsert(name, new Map())
+    checks.getOrInsert(password, { run, attempts: [] }).attempts.push(attempt)
   }
 
   #next(): void {

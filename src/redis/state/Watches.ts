@@ -35,9 +35,7 @@ export class Watches implements Observer {
     const watched = { key, database, revision, wasCreated: false }
     if (watched.revision > 0) return watched
     if (this.#absent.size === 0) this.#store.observers.add(this)
-    const others = this.#absent.get(key)
-    if (others === undefined) this.#absent.set(key, new Set([watched]))
-    else others.add(watched)
+    this.#absent.getOrInsertComputed(key, () => new Set()).add(watched)
     return watched
   }
 

@@ -77,12 +77,7 @@ export class Clients {
   }
 
   schedule(operations: ReadonlyArray<Operation>): void {
-    const queues = new Map<number, Array<Operation>>()
-    for (const operation of operations) {
-      const queue = queues.get(operation.client)
-      if (queue === undefined) queues.set(operation.client, [operation])
-      else queue.push(operation)
-    }
+    const queues = Map.groupBy(operations, ({ client }) => client)
     this.#unsent += operations.length
     for (const queue of queues.values()) this.#scheduleNext(queue, 0, this.#generation)
   }

@@ -50,13 +50,8 @@ export const pct = (seed: number, depth: number, steps: number): Strategy => {
   for (let i = 1; i < depth; i++) changes.add(dice.choose("fiber", steps))
   let step = 0
   let lowest = 0
-  const priorityOf = (key: number): number => {
-    const known = priorities.get(key)
-    if (known !== undefined) return known
-    const drawn = dice.choose("fiber", 0x7fff_ffff)
-    priorities.set(key, drawn)
-    return drawn
-  }
+  const priorityOf = (key: number): number =>
+    priorities.getOrInsertComputed(key, () => dice.choose("fiber", 0x7fff_ffff))
   return {
     choose: (stream, arity, keys) => {
       if (keys === undefined) return dice.choose(stream, arity)

@@ -78,16 +78,8 @@ export const check = <Request, Answer>(
 const byKey = <Request, Answer>(
   operations: ReadonlyArray<Operation<Request, Answer>>,
   { keyOf }: Specification<Request, Answer>
-): ReadonlyMap<string, ReadonlyArray<Operation<Request, Answer>>> => {
-  const keys = new Map<string, Array<Operation<Request, Answer>>>()
-  for (const operation of operations) {
-    const key = keyOf(operation.request)
-    const ofKey = keys.get(key)
-    if (ofKey === undefined) keys.set(key, [operation])
-    else ofKey.push(operation)
-  }
-  return keys
-}
+): ReadonlyMap<string, ReadonlyArray<Operation<Request, Answer>>> =>
+  Map.groupBy(operations, ({ request }) => keyOf(request))
 
 /**
  * Whether the operations, which must be on one key, can be put into an order that explains all

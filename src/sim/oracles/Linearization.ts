@@ -164,8 +164,7 @@ export class Tree<Request, Answer> {
    * effect and the key is in the same state.
    */
   name({ last, state, used, waiting }: Configuration): string {
-    let id = this.#states.get(state)
-    if (id === undefined) this.#states.set(state, id = this.#states.size)
+    const id = this.#states.getOrInsert(state, this.#states.size)
     return `${last};${waiting.join()};${used.join()};${id}`
   }
 

@@ -103,9 +103,7 @@ export class SnapshotOracle {
    * nodes must have the same state there.
    */
   taken(node: number, index: number, digest: string): void {
-    const known = this.#digests.get(index)
-    if (known === undefined) this.#digests.set(index, digest)
-    else if (known !== digest) {
+    if (this.#digests.getOrInsert(index, digest) !== digest) {
       this.#world.violate(
         "same-snapshot",
         `${nodeId(node)} takes a snapshot up to ${index} that differs from an earlier one`

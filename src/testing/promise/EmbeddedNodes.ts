@@ -86,8 +86,7 @@ export class EmbeddedNodes {
     }
     return Layer.effectContext(Effect.gen({ self: this }, function*() {
       this.isUsed = true
-      const users = this.#users.get(process) ?? new Set()
-      this.#users.set(process, users)
+      const users = this.#users.getOrInsert(process, new Set())
       const stop = this.#stop(machine, node, process)
       yield* this.#applyTimeouts(node, settings, users, stop)
       const scope = yield* Scope.fork(yield* Effect.scope, "sequential")

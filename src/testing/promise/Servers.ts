@@ -53,7 +53,7 @@ export class Servers {
 
   /** Tells of the first connection to a port on which nothing has ever listened. */
   get missing(): string | undefined {
-    return [...this.#missing.values()].find((each) => each !== undefined)
+    return this.#missing.values().find((each) => each !== undefined)
   }
 
   freePort(): number {

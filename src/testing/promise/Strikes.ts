@@ -110,7 +110,6 @@ export class Strikes {
   }
 
   #countsOf({ name }: SimProcess): Counts {
-    if (!this.#counts.has(name)) this.#counts.set(name, { requests: 0, connections: 0, breaks: 0 })
-    return this.#counts.get(name)!
+    return this.#counts.getOrInsert(name, { requests: 0, connections: 0, breaks: 0 })
   }
 }

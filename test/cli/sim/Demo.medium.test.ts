@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { readdirSync, readFileSync } from "node:fs"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import * as Demo from "../../../src/cli/sim/Demo.ts"
 import * as DemoStory from "../../../src/cli/sim/DemoStory.ts"
 
-const simulator = fileURLToPath(new URL("../../../src/sim/", import.meta.url))
+const simulator = join(import.meta.dirname, "../../../src/sim/")
 
 /** What each story contains, in this order. `term` is that of the first leader. */
 const whole = (term: number) => [

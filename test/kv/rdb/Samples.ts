@@ -137,4 +137,4 @@ const make = async (server: string): Promise<Sample> => {
 const samples = new Map<string, Promise<Sample>>()
 
 export const sampleOf = (server: string): Promise<Sample> =>
-  samples.get(server) ?? samples.set(server, make(server)).get(server)!
+  samples.getOrInsertComputed(server, make)

@@ -44,9 +44,7 @@ export class Machines {
 
   input(to: NodeId, event: Event): Input {
     const key = to + JSON.stringify(event)
-    const input = this.#inputs.get(key) ?? { number: this.#inputs.size, to, event }
-    this.#inputs.set(key, input)
-    return input
+    return this.#inputs.getOrInsert(key, { number: this.#inputs.size, to, event })
   }
 
   /** Starts a process that knows the election timeouts of its `peers`. */
@@ -60,12 +58,7 @@ export class Machines {
   }
 
   step(machine: Machine, input: Input): Transition {
-    let transition = machine.transitions.get(input)
-    if (transition === undefined) {
-      transition = this.#run(machine, input)
-      machine.transitions.set(input, transition)
-    }
-    return transition
+    return machine.transitions.getOrInsertComputed(input, () => this.#run(machine, input))
   }
 
   #run({ disk, state, writes }: Machine, { event: first, to: id }: Input): Transition {

@@ -65,7 +65,7 @@ describe("the statistics of commands", () => {
       stats.countError(`${String(at).replace(/\d/g, (digit) => "ABCDEFGHIJ"[Number(digit)]!)} text`)
     }
     expect(stats.errors.size).toBe(CODES_LIMIT)
-    expect([...stats.errors.values()].reduce((sum, count) => sum + count)).toBe(1_003)
+    expect(stats.errors.values().reduce((sum, count) => sum + count)).toBe(1_003)
   })
 
   it("allocate nothing for a request, even where V8 does not inline the call", () => {

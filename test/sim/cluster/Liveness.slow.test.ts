@@ -103,7 +103,7 @@ describe("the healthy majority", () => {
         const [other, direction] = healthy.includes(from)
           ? [to, "hears"] as const
           : [from, "is heard"] as const
-        directions.set(other, (directions.get(other) ?? new Set()).add(direction))
+        directions.getOrInsert(other, new Set()).add(direction)
       }
       for (const some of directions.values()) {
         assert.strictEqual(some.size, 1)

@@ -54,8 +54,7 @@ const knownPeersInMemory = (): KnownPeers => {
   return {
     admit: (peer, incarnation) =>
       Effect.sync(() => {
-        const known = incarnations.get(peer) ?? incarnation
-        incarnations.set(peer, known)
+        const known = incarnations.getOrInsert(peer, incarnation)
         return known === incarnation
           ? { _tag: "Admitted" }
           : { _tag: "Refused", reason: "WrongIncarnation", message: "it is another" }

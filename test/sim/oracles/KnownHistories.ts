@@ -5,10 +5,9 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import type { Operation, Specification } from "../../../src/sim/oracles/LinearizabilitySearch.ts"
 
-const root = fileURLToPath(new URL("../../../", import.meta.url))
+const root = join(import.meta.dirname, "../../../")
 
 export const folder = join(
   process.env["RAFTCACHE_FIXTURES"] ?? join(root, "../shared/fixtures"),

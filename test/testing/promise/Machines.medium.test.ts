@@ -1,6 +1,6 @@
 /** State machines with promises: on real nodes, in memory, and under seeds. */
 import { describe, expect, it } from "@effect/vitest"
-import { mkdtempSync, rmSync } from "node:fs"
+import { mkdtempDisposableSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { openMachine, openMemoryMachine } from "../../../src/promise/index.ts"
@@ -11,24 +11,21 @@ import { failureOf, ImpureSeats, openAs, PEERS, Seats } from "./Helpers.ts"
 
 describe("openMachine", () => {
   it("runs on three nodes, and keeps its state through a restart", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "raftcache-seats-"))
+    using folder = mkdtempDisposableSync(join(tmpdir(), "raftcache-seats-"))
     const peers = (await freePorts(3)).map((port, at) => `n${at + 1}=127.0.0.1:${port}`).join()
     const log = (): void => {}
-    const opened = (id: string) => openMachine(Seats, { id, peers, data: join(folder, id), log })
-    try {
-      for (const guest of ["ann", "bob"]) {
-        const all = await Promise.all(["n1", "n2", "n3"].map(opened))
-        try {
-          expect(await all[0]!.submit({ seat: "1a", guest })).toBe("ann")
-          expect(await all[2]!.read((seats) => seats)).toEqual({ "1a": "ann" })
-          expect((await all[1]!.status()).id).toBe("n2")
-        } finally {
-          await Promise.all(all.map(({ close }) => close()))
-        }
-        await all[0]!.stopped
+    const opened = (id: string) =>
+      openMachine(Seats, { id, peers, data: join(folder.path, id), log })
+    for (const guest of ["ann", "bob"]) {
+      const all = await Promise.all(["n1", "n2", "n3"].map(opened))
+      try {
+        expect(await all[0]!.submit({ seat: "1a", guest })).toBe("ann")
+        expect(await all[2]!.read((seats) => seats)).toEqual({ "1a": "ann" })
+        expect((await all[1]!.status()).id).toBe("n2")
+      } finally {
+        await Promise.all(all.map(({ close }) => close()))
       }
-    } finally {
-      rmSync(folder, { recursive: true })
+      await all[0]!.stopped
     }
   })
 

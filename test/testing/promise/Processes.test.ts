@@ -145,8 +145,7 @@ describe("a process", () => {
   it("that is dead reaches nothing if another one wakes it", () =>
     simulate({ nodes: 1 }, async (cluster) => {
       const seen: Array<string> = []
-      let wake = (): void => {}
-      const shared = new Promise<void>((resolve) => wake = resolve)
+      const { promise: shared, resolve: wake } = Promise.withResolvers<void>()
       cluster.launch("web", async () => {
         const [cache, redis] = [await connect(cluster.url), redisAt(cluster.url)]
         await shared

@@ -23,8 +23,7 @@ const waitsForDisk = ({ before: { config, progress }, event }: Stepped): boolean
 export const make = (world: World): StepOracle => {
   /** By peer, in ticks: its last progress, its last data, and its last answer to a new round. */
   const peers = new Map<NodeId, { movedAt: number; sentAt: number; answeredAt?: number }>()
-  const peer = (id: NodeId) =>
-    peers.get(id) ?? peers.set(id, { movedAt: -Infinity, sentAt: -Infinity }).get(id)!
+  const peer = (id: NodeId) => peers.getOrInsert(id, { movedAt: -Infinity, sentAt: -Infinity })
 
   const check = (stepped: Stepped): void => {
     const { after: { config, now, progress, role, transfer }, before, event } = stepped

@@ -39,8 +39,7 @@ const isInherited = (name: string | symbol): boolean =>
     : !shadowed.has(name) || shadowed.get(name) !== undefined
 
 export const of = (process: SimProcess, ownProcess: NodeJS.Process): object => {
-  const own: object = owns.get(process) ?? Object.create(null)
-  owns.set(process, own)
+  const own: object = owns.getOrInsert(process, Object.create(null))
   const view: object = new Proxy(own, {
     has: (_, name) => name in own || (isInherited(name) && name in globalThis),
     get: (_, name) => {

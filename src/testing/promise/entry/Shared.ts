@@ -71,7 +71,7 @@ const settle = async (loading: Loading): Promise<void> => {
   while (!loading.isSettled) {
     await new Promise<void>((resume) => SystemTime.after(POLL_MILLIS, resume))
     loading.isSettled = loading.isRefused || SystemTime.monotonicMillis() > end ||
-      [...loading.pending.values()].every((each) => each.hasRef?.() === false)
+      loading.pending.values().every((each) => each.hasRef?.() === false)
   }
   loading.pending.clear()
 }
