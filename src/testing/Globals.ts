@@ -141,14 +141,12 @@ const replaceTemporal = (replace: Replace, current: Current): void => {
     })
   }
   simulate("instant", (instant) => instant)
-  // With the flag of older versions, Node.js has `timeZone`, and functions that take a calendar.
-  const zoned = (instant: Methods, zone = Now.timeZoneId?.() ?? Now.timeZone()) =>
-    instant["toZonedDateTimeISO"]!(zone)
   for (const type of ["ZonedDateTime", "PlainDateTime", "PlainDate", "PlainTime"]) {
     const name = type[0]!.toLowerCase() + type.slice(1)
-    const convert = (time: Methods) => type === "ZonedDateTime" ? time : time[`to${type}`]!()
-    simulate(`${name}ISO`, (at, zone) => convert(zoned(at, zone)))
-    simulate(name, (at, calendar, zone) => convert(zoned(at, zone)["withCalendar"]!(calendar)))
+    simulate(`${name}ISO`, (at, zone = Now.timeZoneId()) => {
+      const zoned = at["toZonedDateTimeISO"]!(zone)
+      return type === "ZonedDateTime" ? zoned : zoned[`to${type}`]!()
+    })
   }
 }
 

@@ -1,17 +1,16 @@
-/** `Temporal.Now` under `simulate`, in a real process, because Node.js before 26 needs a flag. */
+/** `Temporal.Now` under `simulate`, in a process of its own, with its own time zone and globals. */
 import { execFileSync } from "node:child_process"
 import { join } from "node:path"
 import { expect, it } from "vitest"
 
 const BUNDLE = join(import.meta.dirname, "../../../dist/bundle/promise-testing.cjs")
-const FLAGS = "Temporal" in globalThis ? [] : ["--harmony-temporal"]
 
 /** Returns the result of an asynchronous function with this body. */
 const resultOf = (body: string): unknown => {
   const code = `const { simulate } = require(${JSON.stringify(BUNDLE)});
     (async () => { ${body} })().then((result) => console.log(JSON.stringify(result)))`
   const env = { TZ: "Asia/Kolkata" }
-  return JSON.parse(String(execFileSync(process.execPath, [...FLAGS, "-e", code], { env })))
+  return JSON.parse(String(execFileSync(process.execPath, ["-e", code], { env })))
 }
 
 it("each function of Temporal.Now agrees with the Date of its process, in each time zone", () => {
@@ -28,13 +27,6 @@ it("each function of Temporal.Now agrees with the Date of its process, in each t
           [plainDateTimeISO(zone), zoned.toPlainDateTime()],
           [plainDateISO(zone), zoned.toPlainDate()],
           [plainTimeISO(zone), zoned.toPlainTime()]
-        )
-        if (Now.plainDate === undefined) continue
-        const dated = zoned.withCalendar("gregory")
-        pairs.push(
-          [Now.zonedDateTime("gregory", zone).toPlainDateTime(), dated.toPlainDateTime()],
-          [Now.plainDateTime("gregory", zone), dated.toPlainDateTime()],
-          [Now.plainDate("gregory", zone), dated.toPlainDate()]
         )
       }
     }
