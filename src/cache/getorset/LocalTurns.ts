@@ -66,6 +66,7 @@ export class LocalTurns {
     if (queue.size === 1) begin(caller)
     const leave = (): void => {
       if (!queue.delete(caller)) return
+      if (this.#queues.get(key) !== queue) throw new Error("a key has two queues of callers")
       const [next] = queue
       if (next === undefined) this.#queues.delete(key)
       else begin(next)

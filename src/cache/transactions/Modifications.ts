@@ -251,7 +251,8 @@ export class Line {
 
   #mindDeadline(caller: Caller): void {
     const { afterTimeout, backend: { hasLeader } } = this.#requests
-    const place = this.#callers.get(caller)!
+    const place = this.#callers.get(caller)
+    if (place === undefined) throw bug("has set a deadline for a caller that has left")
     place.stopDeadline ??= afterTimeout(() => {
       const state = this.#state
       if (state.phase === "Writing" && state.batch.has(caller)) return void (place.isLate = true)

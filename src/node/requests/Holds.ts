@@ -38,6 +38,7 @@ export class Holds {
   }
 
   add(hold: Hold, answer: Answer, deadlineAt: number): void {
+    if (hold.batch !== undefined) throw new Error("a write was held twice")
     const batch = hold.batch = this.#unasked ??= { deadlineAt, answers: new Map() }
     if (batch.answers.set(hold, answer).size === 1) this.#batches.add(batch)
     this.#size++

@@ -53,6 +53,9 @@ export class OwnProposals {
    */
   prepare(term: Term, lookAhead: () => Session.Table | undefined): boolean {
     if (term === this.#term) return true
+    if (term < this.#term) {
+      throw new Error(`a leader of term ${this.#term} proposes in term ${term}`)
+    }
     const ahead = lookAhead()
     if (ahead === undefined) return false
     this.#term = term

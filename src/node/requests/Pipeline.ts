@@ -60,7 +60,9 @@ export class Pipeline<A extends { readonly isRead: boolean }> {
 
   /** Marks the first unanswered request as answered. */
   shift(): void {
-    if (this.first?.isRead === true) this.#reads--
+    const { first } = this
+    if (first === undefined) throw new Error("a pipeline has more answers than requests")
+    if (first.isRead) this.#reads--
     this.#answered++
     if (this.length > 0 && this.#answered < ANSWERED_LIMIT) return
     this.#removed += this.#answered

@@ -67,7 +67,8 @@ export class UnappliedKeys {
   }
 
   #examine(log: Log, index: Index): void {
-    const entry = log.at(index)!
+    const entry = log.at(index)
+    if (entry === undefined) throw new Error(`the unapplied entry ${index} is not in memory`)
     this.#examined = EntryIds.make(entry.term, index)
     const command = Proposal.commandIn(entry)
     const footprint = command === undefined ? NOTHING : this.#footprintOf?.(command)

@@ -91,7 +91,7 @@ export class Claim {
 
   /** Whether it is queued behind the claim of another load. A grant precedes the answer. */
   get isBlocked(): boolean {
-    return this.#isAnswered && this.#asked!.token === 0
+    return this.#isAnswered && this.#sent.token === 0
   }
 
   /** Whether it has been refused, or has ended. */
@@ -119,12 +119,12 @@ export class Claim {
   }
 
   yield(): void {
-    this.#cluster.leases.yield(this.#asked!)
+    this.#cluster.leases.yield(this.#sent)
   }
 
   release(): void {
     this.#isReleased = true
-    if (this.#isAnswered) this.#cluster.leases.drop(this.#asked!)
+    if (this.#isAnswered) this.#cluster.leases.drop(this.#sent)
   }
 
   share(): void {
@@ -133,6 +133,11 @@ export class Claim {
     this.#isReleased = true
     const command = { _tag: "ShareClaim", key: this.#key, token } as const
     this.#batches.addEnding(() => ({ command, answer: () => this.release() }))
+  }
+
+  get #sent(): Request {
+    if (this.#asked === undefined) throw new Error("a claim was used before it was asked for")
+    return this.#asked
   }
 
   #tell(news: Event | Failure): void {
