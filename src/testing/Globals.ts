@@ -122,32 +122,32 @@ const replaceTime = (replace: Replace, current: Current): void => {
     }))
 }
 
-type Methods = Readonly<Record<string, (...given: Array<unknown>) => Methods>>
+type Reading = (at: Temporal.Instant, zone?: Temporal.TimeZoneLike) => unknown
 
 /**
  * Makes `Temporal.Now` return the time of the simulated `Date`. Its functions are replaced in
  * place, because a module may have kept the object.
  */
 const replaceTemporal = (replace: Replace, current: Current): void => {
-  const { Instant, Now = {} } = Reflect.get(globalThis, "Temporal") ?? {}
-  const simulate = (name: string, at: (instant: Methods, ...given: Array<unknown>) => unknown) => {
+  if (globalThis.Temporal?.Now === undefined) return
+  const { Instant, Now } = Temporal
+  const simulate = (name: string, read: Reading) => {
     // A polyfill may be frozen. It then takes its time from `Date.now`.
     if (!Object.getOwnPropertyDescriptor(Now, name)?.configurable) return
-    replace(Now, name, (original) => (...given: Array<unknown>) => {
+    replace(Now, name, (original) => (...given: [Temporal.TimeZoneLike?]) => {
       // The real call also refuses wrong arguments.
       const real = original.apply(Now, given)
       const millis = current()?.clock.currentTimeMillisUnsafe()
-      return millis === undefined ? real : at(Instant.fromEpochMilliseconds(millis), ...given)
+      return millis === undefined ? real : read(Instant.fromEpochMilliseconds(millis), ...given)
     })
   }
   simulate("instant", (instant) => instant)
-  for (const type of ["ZonedDateTime", "PlainDateTime", "PlainDate", "PlainTime"]) {
-    const name = type[0]!.toLowerCase() + type.slice(1)
-    simulate(`${name}ISO`, (at, zone = Now.timeZoneId()) => {
-      const zoned = at["toZonedDateTimeISO"]!(zone)
-      return type === "ZonedDateTime" ? zoned : zoned[`to${type}`]!()
-    })
-  }
+  const zoned = (at: Temporal.Instant, zone: Temporal.TimeZoneLike = Now.timeZoneId()) =>
+    at.toZonedDateTimeISO(zone)
+  simulate("zonedDateTimeISO", zoned)
+  simulate("plainDateTimeISO", (at, zone) => zoned(at, zone).toPlainDateTime())
+  simulate("plainDateISO", (at, zone) => zoned(at, zone).toPlainDate())
+  simulate("plainTimeISO", (at, zone) => zoned(at, zone).toPlainTime())
 }
 
 const WORDS = 2 ** 32

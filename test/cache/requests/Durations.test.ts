@@ -6,17 +6,8 @@ import { nextCache } from "../../../src/adapters/next/index.ts"
 import { SessionStore } from "../../../src/adapters/session/index.ts"
 import * as Durations from "../../../src/api/Durations.ts"
 import { Lease, RaftCache } from "../../../src/index.ts"
-import type * as Promises from "../../../src/promise/index.ts"
 import { connect, json, openMemory } from "../../../src/promise/index.ts"
 import { simulate } from "../../../src/testing/promise/index.ts"
-
-type TemporalDuration = Exclude<Promises.Duration, number | string>
-
-/** The project's version of the standard library has no types for it. */
-declare const Temporal: {
-  readonly Duration: { readonly from: (given: object | string) => TemporalDuration }
-  readonly Now: { readonly instant: () => object }
-}
 
 const MILLIS = 300_000
 
