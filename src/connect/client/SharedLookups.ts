@@ -32,7 +32,7 @@ export class SharedLookups {
     this.#afterIo = afterIo
   }
 
-  /** Returns false for any request but a plain lookup. */
+  /** Returns false for any request but a plain lookup. `id` must follow that of the last one. */
   add(id: number, asked: Asked): boolean {
     if (asked._tag !== "Read" || asked.query._tag !== "Fetch") return false
     const { isCurrent, mode, query: { keys, lease, purpose }, seen, withTags } = asked
@@ -41,9 +41,6 @@ export class SharedLookups {
     if (mode === "local") return false
     if (this.#open?.mode !== mode || this.#open.purpose !== purpose) this.flush()
     const open = this.#open ??= { _tag: "Lookups", id, lookups: [], purpose, mode, seen, bytes: 0 }
-    if (id !== open.id + open.lookups.length) {
-      throw new Error("the ids of shared lookups have a gap")
-    }
     open.seen = seen
     for (const { length } of keys) open.bytes += length
     // The node works on a full message while the application makes the next calls.
