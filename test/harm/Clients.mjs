@@ -4,8 +4,8 @@
  * program's node, and opens a client with the same four methods. ioredis and `connect` also have
  * `command`, which sends any command.
  */
-import { Redis } from "ioredis-6"
-import { createClient, createSentinel } from "redis-6"
+import { Redis } from "ioredis"
+import { createClient, createSentinel } from "redis"
 
 const ignore = () => {}
 

@@ -3,7 +3,7 @@
  * harm. This is a process that harm.mjs starts for the built tree in its argument. It answers each
  * message `{ fault, program, seed }` with `{ figures }` or `{ error }`.
  */
-import { Redis } from "ioredis-6"
+import { Redis } from "ioredis"
 import { createRequire } from "node:module"
 import { join } from "node:path"
 import { FAULTS } from "./Faults.mjs"

@@ -1,10 +1,10 @@
-/** `raftcache/keyv` under Keyv's own suite, under Keyv 6, and in a service of NestJS. */
+/** `raftcache/keyv` under Keyv's own suite, under Keyv 5 and 6, and in a service of NestJS. */
 import keyvSuite, { keyvIteratorTests } from "@keyv/test-suite"
 import { CACHE_MANAGER, CacheModule } from "@nestjs/cache-manager"
 import { Controller, Get, Inject, Module, Param } from "@nestjs/common"
 import { NestFactory } from "@nestjs/core"
 import { Keyv } from "keyv"
-import { Keyv as Keyv6 } from "keyv-6"
+import { Keyv as Keyv5 } from "keyv-5"
 import { KeyvStore } from "raftcache/keyv"
 import { connect, openMemory } from "raftcache/promise"
 import * as vitest from "vitest"
@@ -19,11 +19,11 @@ afterAll(async () => (await memory).close())
 
 describe("the suite of Keyv 5", () => {
   for (const suite of [keyvSuite, keyvIteratorTests]) {
-    suite(vitest, Keyv, () => new KeyvStore(memory))
+    suite(vitest, Keyv5, () => new KeyvStore(memory))
   }
 })
 
-describe.each([["5", Keyv], ["6", Keyv6]])("Keyv %s", (version, Made) => {
+describe.each([["5", Keyv5], ["6", Keyv]])("Keyv %s", (version, Made) => {
   const open = (namespace) =>
     new Made({ store: new KeyvStore(memory, { prefix: `v${version}:` }), namespace })
 

@@ -1,7 +1,6 @@
 /** What the users of `raftcache/keyv` see while the cluster is down. */
 import got from "got"
 import { Keyv } from "keyv"
-import { Keyv as Keyv6 } from "keyv-6"
 import { once } from "node:events"
 import { createServer } from "node:http"
 import { KeyvStore } from "raftcache/keyv"
@@ -9,6 +8,8 @@ import { connect } from "raftcache/promise"
 import { expect, it } from "vitest"
 import { freePorts } from "../process/Cluster.ts"
 import { closing } from "./Failover.mjs"
+// got recognises only the Keyv 5 of its own installation.
+import { Keyv as Keyv5 } from "./node_modules/cacheable-request/node_modules/keyv/dist/index.js"
 
 const unreachable = async () => {
   const at = `127.0.0.1:${await freePorts(1)}`
@@ -31,15 +32,15 @@ const fetchWith = async (cache, control) => {
 it.each(["no-store", "max-age=60"])(
   "got fails no request for %s with Keyv 5 and emitErrors: false",
   async (control) => {
-    const keyv = new Keyv({ store: await unreachable(), emitErrors: false })
+    const keyv = new Keyv5({ store: await unreachable(), emitErrors: false })
     expect(await fetchWith(keyv, control)).toEqual([["tea"], ["tea"]])
   }
 )
 
 it.each([
   ["the store", (store) => store],
-  ["Keyv 5", (store) => new Keyv({ store })],
-  ["Keyv 6", (store) => new Keyv6({ store })]
+  ["Keyv 5", (store) => new Keyv5({ store })],
+  ["Keyv 6", (store) => new Keyv({ store })]
 ])("got with %s fails only requests in flight at the first miss", async (_, wrap) => {
   const [first, later] = await fetchWith(wrap(await unreachable()), "no-store")
   expect(first).toContain("CacheError")
@@ -47,9 +48,9 @@ it.each([
 })
 
 it.each([
-  { version: 5, Made: Keyv, emitErrors: true, counts: [1, 2] },
-  { version: 5, Made: Keyv, emitErrors: false, counts: [0, 0] },
-  { version: 6, Made: Keyv6, emitErrors: false, counts: [1, 2] }
+  { version: 5, Made: Keyv5, emitErrors: true, counts: [1, 2] },
+  { version: 5, Made: Keyv5, emitErrors: false, counts: [0, 0] },
+  { version: 6, Made: Keyv, emitErrors: false, counts: [1, 2] }
 ])(
   "Keyv $version with emitErrors: $emitErrors has $counts errors after misses and after a write",
   async ({ counts, emitErrors, Made }) => {
@@ -63,7 +64,7 @@ it.each([
 )
 
 it("without a listener, Keyv 6 misses, and rejects a write", async () => {
-  const keyv = new Keyv6({ store: await unreachable() })
+  const keyv = new Keyv({ store: await unreachable() })
   expect(await keyv.get("a")).toBeUndefined()
   await expect(keyv.set("a", 1)).rejects.toMatchObject({ code: "Unavailable" })
 })

@@ -82,17 +82,17 @@ const staysSubscribed = (library) => async (cluster) => {
 const BUGS = [
   ["BullMQ 4585", "bullmq-6.1.2", "bullmq", takesJobs],
   ["BullMQ 2466", "bullmq-5.7.13", "bullmq", takesJobs],
-  ["ioredis 1718", "ioredis-5.3.0", "ioredis-newest", ioredis({ maxRetriesPerRequest: null }, set)],
+  ["ioredis 1718", "ioredis-5.3.0", "ioredis", ioredis({ maxRetriesPerRequest: null }, set)],
   [
     "ioredis 2099",
+    "ioredis-5.11.1",
     "ioredis",
-    "ioredis-newest",
     ioredis({ enableReadyCheck: false, maxRetriesPerRequest: 0 }, set)
   ],
   [
     "ioredis 965",
     "ioredis-4.16.0",
-    "ioredis-newest",
+    "ioredis",
     ioredis({}, (redis) => redis.pipeline().get("a").set("a", "1").get("a").exec())
   ],
   ["node-redis 2419", "redis-4.6.4", "redis", getsOwnReplies],

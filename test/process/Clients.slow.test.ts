@@ -4,11 +4,11 @@
  * they write.
  */
 import { afterAll, assert, describe, it } from "@effect/vitest"
-import { Cluster as IoCluster, Redis as IoRedis } from "ioredis"
-import * as Io6 from "ioredis-6"
+import * as Io6 from "ioredis"
+import * as Io5 from "ioredis-5"
 import { setTimeout } from "node:timers/promises"
-import * as NodeRedis from "redis"
-import * as NodeRedis6 from "redis-6"
+import * as NodeRedis6 from "redis"
+import * as NodeRedis5 from "redis-5"
 import type { Node } from "./Cluster.ts"
 import { cleanUp, Cluster } from "./Cluster.ts"
 
@@ -70,20 +70,20 @@ const GROUP = "raftcache"
 
 /** Each client connects to the first node, which need not be the leader. */
 const plain: ReadonlyArray<Connect> = [
-  async ([node]) => io("ioredis 5", new IoRedis(urlOf(node!))),
+  async ([node]) => io("ioredis 5", new Io5.Redis(urlOf(node!))),
   async ([node]) => io("ioredis 6", new Io6.Redis(urlOf(node!))),
-  ([node]) => nodeRedis("node-redis 5", NodeRedis.createClient({ url: urlOf(node!) })),
+  ([node]) => nodeRedis("node-redis 5", NodeRedis5.createClient({ url: urlOf(node!) })),
   ([node]) => nodeRedis("node-redis 6", NodeRedis6.createClient({ url: urlOf(node!) }))
 ]
 
 const cluster5: Connect = (nodes) =>
   nodeRedis(
     "node-redis 5",
-    NodeRedis.createCluster({ rootNodes: nodes.map((node) => ({ url: urlOf(node) })) })
+    NodeRedis5.createCluster({ rootNodes: nodes.map((node) => ({ url: urlOf(node) })) })
   )
 
 const cluster: ReadonlyArray<Connect> = [
-  async (nodes) => io("ioredis 5", new IoCluster(addresses(nodes))),
+  async (nodes) => io("ioredis 5", new Io5.Cluster(addresses(nodes))),
   async (nodes) => io("ioredis 6", new Io6.Cluster(addresses(nodes))),
   (nodes) =>
     nodeRedis(
@@ -93,12 +93,12 @@ const cluster: ReadonlyArray<Connect> = [
 ]
 
 const sentinel: ReadonlyArray<Connect> = [
-  async (nodes) => io("ioredis 5", new IoRedis({ sentinels: addresses(nodes), name: GROUP })),
+  async (nodes) => io("ioredis 5", new Io5.Redis({ sentinels: addresses(nodes), name: GROUP })),
   async (nodes) => io("ioredis 6", new Io6.Redis({ sentinels: addresses(nodes), name: GROUP })),
   (nodes) =>
     nodeRedis(
       "node-redis 5",
-      NodeRedis.createSentinel({ sentinelRootNodes: addresses(nodes), name: GROUP })
+      NodeRedis5.createSentinel({ sentinelRootNodes: addresses(nodes), name: GROUP })
     ),
   (nodes) =>
     nodeRedis(

@@ -5,7 +5,7 @@
 import { afterEach, assert, describe, it } from "@effect/vitest"
 import { Redis as IoRedis } from "ioredis"
 import { setTimeout } from "node:timers/promises"
-import * as NodeRedis6 from "redis-6"
+import { createClient } from "redis"
 import type { Node } from "./Cluster.ts"
 import { cleanUp, Cluster } from "./Cluster.ts"
 
@@ -23,7 +23,7 @@ interface Subscriber {
 /** With RESP2. */
 const ioSubscriber = async (node: Node, channel: string): Promise<Subscriber> => {
   const heard: Array<string> = []
-  const client = new IoRedis(urlOf(node))
+  const client = new IoRedis(urlOf(node), { protocol: 2 })
   client.on("error", () => {})
   client.on("message", (_, message) => heard.push(message))
   await client.subscribe(channel)
@@ -33,7 +33,7 @@ const ioSubscriber = async (node: Node, channel: string): Promise<Subscriber> =>
 /** With RESP3. */
 const nodeRedisSubscriber = async (node: Node, channel: string): Promise<Subscriber> => {
   const heard: Array<string> = []
-  const client = NodeRedis6.createClient({ url: urlOf(node) })
+  const client = createClient({ url: urlOf(node) })
   client.on("error", () => {})
   await client.connect()
   await client.subscribe(channel, (message) => heard.push(message))
@@ -53,7 +53,7 @@ describe("subscribers on all nodes", () => {
       others.flatMap((node) => [ioSubscriber(node, "news"), nodeRedisSubscriber(node, "news")])
     )
     const switched = await ioSubscriber(others[0]!, "+switch-master")
-    const publishers = others.map((node) => new IoRedis(urlOf(node)))
+    const publishers = others.map((node) => new IoRedis(urlOf(node), { protocol: 2 }))
     // Nodes exchange their subscriptions after a short delay.
     for (const publisher of publishers) {
       while ((await publisher.pubsub("NUMSUB", "news"))[1] !== subscribers.length) {

@@ -3,11 +3,11 @@
  * while the leader is killed.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
-import { Cluster as IoCluster, Redis as IoRedis } from "ioredis"
-import * as Io6 from "ioredis-6"
+import * as Io6 from "ioredis"
+import * as Io5 from "ioredis-5"
 import { once } from "node:events"
-import * as NodeRedis from "redis"
-import * as NodeRedis6 from "redis-6"
+import * as NodeRedis6 from "redis"
+import * as NodeRedis5 from "redis-5"
 import * as Certificates from "../live/Certificates.ts"
 import type { Node } from "./Cluster.ts"
 import { cleanUp } from "./Cluster.ts"
@@ -49,16 +49,16 @@ const libraries = (members: ReadonlyArray<Node>, tls: TlsCluster.Pem) => {
     sentinelClientOptions: { socket }
   }
   const io: ReadonlyArray<Library & { disconnect: () => void }> = [
-    new IoRedis({ ...nodes[0], tls }),
-    new IoCluster(nodes, { redisOptions: { tls } }),
-    new IoRedis(ioSentinel),
+    new Io5.Redis({ ...nodes[0], tls }),
+    new Io5.Cluster(nodes, { redisOptions: { tls } }),
+    new Io5.Redis(ioSentinel),
     new Io6.Redis({ ...nodes[0], tls }),
     new Io6.Cluster(nodes, { redisOptions: { tls } }),
     new Io6.Redis(ioSentinel)
   ]
   const nodeRedis: ReadonlyArray<Library & { connect: () => unknown; destroy: () => unknown }> = [
-    NodeRedis.createClient(single),
-    NodeRedis.createSentinel(sentinel),
+    NodeRedis5.createClient(single),
+    NodeRedis5.createSentinel(sentinel),
     NodeRedis6.createClient(single),
     NodeRedis6.createCluster({ rootNodes, defaults: { socket } }),
     NodeRedis6.createSentinel(sentinel)
@@ -83,13 +83,13 @@ const verify = async (client: Client, prefix: string): Promise<void> => {
 
 it.runIf(Certificates.hasOpenssl)("libraries without TLS report that it is required", async () => {
   const { address } = (await TlsCluster.start(1)).cluster.nodes[0]!
-  for (const client of [new IoRedis({ ...address }), new Io6.Redis({ ...address })]) {
+  for (const client of [new Io5.Redis({ ...address }), new Io6.Redis({ ...address })]) {
     const [error] = await once(client, "error").finally(() => client.disconnect())
     assert.match(error.message, /this port requires TLS/)
   }
   const socket = { ...address, reconnectStrategy: false } as const
   const nodeRedis: ReadonlyArray<Library & { connect: () => Promise<unknown> }> = [
-    NodeRedis.createClient({ socket }),
+    NodeRedis5.createClient({ socket }),
     NodeRedis6.createClient({ socket })
   ]
   for (const client of nodeRedis) {

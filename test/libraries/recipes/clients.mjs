@@ -85,8 +85,8 @@ const bullMq = (library, connection, workerOptions) => {
     .on("error", emitted(worker))
 }
 
-const ioredisVersions = () => [[5, require("ioredis")], [6, requireAtRoot("ioredis-6")]]
-const nodeRedisVersions = () => [[5, requireAtRoot("redis")], [6, require("redis")]]
+const ioredisVersions = () => [[5, requireAtRoot("ioredis-5")], [6, require("ioredis")]]
+const nodeRedisVersions = () => [[5, requireAtRoot("redis-5")], [6, require("redis")]]
 
 const LIBRARIES = {
   async ioredis() {
@@ -123,13 +123,13 @@ const LIBRARIES = {
   },
 
   BullMQ() {
-    const options = Manual.bullMq(require("ioredis").Redis, nodes)
-    const { Redis } = requireAtRoot("ioredis-6")
+    const { Redis } = requireAtRoot("ioredis-5")
+    const options = Manual.bullMq(Redis, nodes)
     const client = new Redis({ ...options, maxRetriesPerRequest: null })
-    for (const [version, connection] of [[5, options], [6, client]]) {
+    for (const [version, connection] of [[5, client], [6, options]]) {
       bullMq(`BullMQ (ioredis ${version})`, connection, Manual.workerOptions(connection))
     }
-    bullEvents(Manual.bull(require("ioredis").Redis, options))
+    bullEvents(Manual.bull(Redis, options))
   },
 
   /** All three libraries as in an application that takes only a URL. */

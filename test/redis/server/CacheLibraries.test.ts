@@ -27,7 +27,7 @@ describe("keyv", () => {
         assert.include(withTtl[0]!.name, "bob")
 
         const found: Array<unknown> = []
-        for await (const [key] of users.iterator!(undefined)) found.push(key)
+        for await (const [key] of users.iterator()) found.push(key)
         assert.sameMembers(found, ["ann", "bob"])
         assert.deepStrictEqual([await users.delete("ann"), await users.has("ann")], [true, false])
         await users.clear()

@@ -4,18 +4,18 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Redis } from "ioredis"
-import { Redis as Redis6 } from "ioredis-6"
+import { Redis as Redis5 } from "ioredis-5"
 import { createClient } from "redis"
-import { createClient as createClient6 } from "redis-6"
+import { createClient as createClient5 } from "redis-5"
 import * as Commands from "../../../src/redis/commands/Commands.ts"
 import { serve } from "../FakeServer.ts"
 
 /** The library by version. The tests use only what all versions have. */
 const nodeRedis = [
-  ["5", createClient],
-  ["6", createClient6 as unknown as typeof createClient]
+  ["5", createClient5 as unknown as typeof createClient],
+  ["6", createClient]
 ] as const
-const ioredis = [["5", Redis], ["6", Redis6 as unknown as typeof Redis]] as const
+const ioredis = [["5", Redis5 as unknown as typeof Redis], ["6", Redis]] as const
 
 const names = Commands.all.map(({ name }) => name).toSorted()
 
