@@ -4,6 +4,6 @@ export declare const cached: (
   fill: (folder: string) => unknown
 ) => Promise<string>
 export declare const find: (commit: string) => Promise<string | undefined>
-export declare const checkOut: (commit: string, folder: string) => Promise<void>
+export declare const checkOut: (commit: string) => Promise<string>
 export declare const linkPackages: (tree: string) => Promise<void>
-export declare const built: (commit: string, patch?: string) => Promise<string>
+export declare const built: (commit: string) => Promise<string>

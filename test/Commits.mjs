@@ -5,6 +5,7 @@
 import { execFile } from "node:child_process"
 import { createHash } from "node:crypto"
 import * as Fs from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { promisify } from "node:util"
 
@@ -71,10 +72,18 @@ const hashOfCommit = async (commit) => {
 }
 
 /** Writes the files of a commit into a folder that exists. */
-export const checkOut = async (commit, folder) => {
+const extract = async (commit, folder) => {
   await run(root, "git", "archive", "-o", join(folder, "source.tar"), await hashOfCommit(commit))
   await run(folder, "tar", "-xf", "source.tar")
   Fs.rmSync(join(folder, "source.tar"))
+}
+
+/** Returns a folder with the files of a commit, for the caller alone, until the process exits. */
+export const checkOut = async (commit) => {
+  const folder = Fs.mkdtempDisposableSync(join(Fs.realpathSync(tmpdir()), "raftcache-commit-"))
+  process.on("exit", folder.remove)
+  await extract(commit, folder.path)
+  return folder.path
 }
 
 /** Gives a checkout a link `node_modules` to the packages of its lock file. */
@@ -89,13 +98,10 @@ export const linkPackages = async (tree) => {
 }
 
 /** Returns a folder with the commit and its `dist/`, which callers share and must not change. */
-export const built = async (commit, patch) => {
+export const built = async (commit) => {
   const hash = await hashOfCommit(commit)
-  const name = patch === undefined ? hash : `${hash}-${hashOf(Fs.readFileSync(patch))}`
-  return cached(CACHE, name, async (tree) => {
-    await checkOut(hash, tree)
-    // Within the working tree's repository, Git would skip all files of the patch.
-    if (patch !== undefined) await run(tree, "git", "--git-dir=none", "apply", patch)
+  return cached(CACHE, hash, async (tree) => {
+    await extract(hash, tree)
     await linkPackages(tree)
     await run(tree, process.execPath, "scripts/build.mjs")
   })

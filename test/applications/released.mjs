@@ -5,8 +5,7 @@
  * test.
  */
 import { spawnSync } from "node:child_process"
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { cpSync, readFileSync, rmSync, symlinkSync } from "node:fs"
 import { join } from "node:path"
 import * as Commits from "../Commits.mjs"
 import { BROKEN } from "./Broken.mjs"
@@ -31,9 +30,7 @@ const root = join(import.meta.dirname, "../..")
 
 /** Returns a folder with the files of the commit, and the packages of the working tree. */
 const checkOut = async (commit) => {
-  const tree = mkdtempSync(join(tmpdir(), "raftcache-released-"))
-  process.on("exit", () => rmSync(tree, { recursive: true, force: true }))
-  await Commits.checkOut(commit, tree)
+  const tree = await Commits.checkOut(commit)
   for (const path of ["node_modules", "test/libraries/node_modules"]) {
     symlinkSync(join(root, path), join(tree, path))
   }

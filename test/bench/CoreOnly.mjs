@@ -2,7 +2,7 @@
  * Measures the consensus core alone: five states, a message queue, and disks that complete writes
  * at once. Every simulation needs at least this time per event.
  */
-import { Configuration, Raft, State } from "../../dist/raft/index.js"
+import { Configuration, Raft, State } from "../../src/raft/index.ts"
 
 const IDS = ["n1", "n2", "n3", "n4", "n5"]
 const BATCH = 1

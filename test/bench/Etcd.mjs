@@ -5,10 +5,9 @@
 import { once } from "node:events"
 import * as Http2 from "node:http2"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import * as Processes from "./Processes.mjs"
 
-const SOURCE = fileURLToPath(new URL("./EtcdLoad.c", import.meta.url))
+const SOURCE = join(import.meta.dirname, "EtcdLoad.c")
 
 /** Compiles the load generator. Returns undefined if there is no compiler. */
 export const compile = async (folder) => {

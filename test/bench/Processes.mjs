@@ -4,32 +4,18 @@
  */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs"
 import { delimiter, join, resolve } from "node:path"
-import { importSources } from "./Sources.mjs"
+import { eventually } from "../process/Eventually.ts"
+import { exitOnSignals, Program } from "../process/Program.ts"
+import { RespClient } from "../process/RespClient.ts"
 
-const MODULES = [
-  "Cluster",
-  "Embedded",
-  "Eventually",
-  "Program",
-  "RespClient",
-  "../live/Certificates"
-]
-const harness = await importSources("process", MODULES)
-harness.exitOnSignals()
+export { authority } from "../live/Certificates.ts"
+export { Cluster, freePorts, Node, temporaryFolder } from "../process/Cluster.ts"
+export { APIS, startEmbedded } from "../process/Embedded.ts"
+export { eventually } from "../process/Eventually.ts"
+export { MAIN, Program } from "../process/Program.ts"
+export { RespClient } from "../process/RespClient.ts"
 
-export const {
-  APIS,
-  authority,
-  Cluster,
-  eventually,
-  freePorts,
-  MAIN,
-  Node,
-  Program,
-  RespClient,
-  startEmbedded,
-  temporaryFolder
-} = harness
+exitOnSignals()
 
 export const isInstalled = (program) =>
   process.env.PATH.split(delimiter).some((folder) => existsSync(resolve(folder, program)))
@@ -52,7 +38,7 @@ export const comparesWith = (program) => {
 /** Starts another program than raftcache. `errors` is the destination of its error output. */
 export const start = (command, words, errors = "inherit") => {
   need(command)
-  return new harness.Program(words, { command, errors })
+  return new Program(words, { command, errors })
 }
 
 /** Converts names and values to command-line arguments. */
@@ -62,7 +48,7 @@ export const flags = (values) =>
 /** Runs a program until it ends. Returns its standard output. */
 export const run = async (command, words) => {
   need(command)
-  const program = new harness.Program(words.map(String), { command })
+  const program = new Program(words.map(String), { command })
   const { code } = await program.ended
   if (code !== 0) throw new Error(`${command} ${words.join(" ")} failed:\n${program.output}`)
   return program.standardOutput

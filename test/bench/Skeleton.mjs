@@ -3,13 +3,12 @@
  */
 import { mkdtempSync } from "node:fs"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
 import * as Requests from "./Requests.mjs"
 import { median } from "./Table.mjs"
 
-const PROGRAM = fileURLToPath(new URL("./SkeletonNode.mjs", import.meta.url))
+const PROGRAM = join(import.meta.dirname, "SkeletonNode.mjs")
 
 const startVariant = async (folder, variant) => {
   const [port, ...followers] = await Processes.freePorts(3)

@@ -7,7 +7,7 @@
  */
 import * as Net from "node:net"
 import { parseArgs } from "node:util"
-import { load } from "./BareStore.mjs"
+import * as CommandTable from "../../src/kv/CommandTable.ts"
 import { samples, setupOf, wordsOf } from "./CommandSamples.mjs"
 import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
@@ -89,7 +89,6 @@ const measure = async (server, sample, size) => {
   return least
 }
 
-const { CommandTable } = await load()
 const missing = CommandTable.all.map(({ name }) => name.replace("|", " "))
   .filter((name) => !samples.some((sample) => `${sample} `.startsWith(`${name} `)))
 if (missing.length > 0) throw new Error(`add ${missing.join(", ")} to CommandSamples.mjs`)

@@ -7,7 +7,7 @@
  */
 import IoRedis from "ioredis"
 import { execFileSync } from "node:child_process"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { parseArgs } from "node:util"
 import { connect } from "raftcache/promise"
 import { VALUE } from "../process/EmbeddedApis.mjs"
@@ -31,7 +31,7 @@ const MILLIS = 1_500
 const PREFIX = "k"
 const WRITES_PER_SECOND = 500
 
-const WRITER = fileURLToPath(new URL("PacedWriter.mjs", import.meta.url))
+const WRITER = join(import.meta.dirname, "PacedWriter.mjs")
 const entries = Array.from({ length: KEYS }, (_, at) => [PREFIX + at, VALUE])
 
 const cluster = await Raftcache.startCluster()

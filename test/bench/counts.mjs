@@ -6,15 +6,15 @@
  * Each command gets a few random requests on each kind of value. The slowest is shown.
  */
 import { parseArgs } from "node:util"
-import * as PseudoRandom from "../../dist/base/PseudoRandom.js"
-import * as Steps from "../../dist/base/Steps.js"
-import * as Command from "../../dist/contract/Command.js"
-import * as CommandTable from "../../dist/kv/CommandTable.js"
-import * as Limits from "../../dist/kv/Limits.js"
-import * as Machine from "../../dist/kv/Machine.js"
-import { Store } from "../../dist/kv/store/Store.js"
-import { NEWEST } from "../../dist/raft/FeatureLevel.js"
-import { described } from "../../dist/sim/types/TypesRequests.js"
+import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
+import * as Steps from "../../src/base/Steps.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as CommandTable from "../../src/kv/CommandTable.ts"
+import * as Limits from "../../src/kv/Limits.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import { NEWEST } from "../../src/raft/FeatureLevel.ts"
+import { described } from "../../src/sim/types/TypesRequests.ts"
 import { median } from "./Table.mjs"
 
 /** Multiples above this fail the benchmark. */

@@ -6,9 +6,12 @@
  *   npm run bench -- items [--items N] [--rounds N]
  */
 import { execFileSync } from "node:child_process"
-import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
-import { load, used } from "./BareStore.mjs"
+import * as Command from "../../src/contract/Command.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import * as FeatureLevel from "../../src/raft/FeatureLevel.ts"
+import { used } from "./Heap.mjs"
 import { median, row } from "./Table.mjs"
 
 const { values } = parseArgs({
@@ -58,7 +61,6 @@ const TYPES = {
 }
 
 const measure = async (name) => {
-  const { Command, FeatureLevel, Machine, Store } = await load()
   const { add, change, find } = TYPES[name]
   const store = new Store()
   let index = 0
@@ -103,7 +105,7 @@ if (values.type !== undefined) {
   console.log(row("", "bytes,counted,find few,many,ratio,change few,many,ratio".split(",")))
   for (const type of Object.keys(TYPES)) {
     const flags = ["--items", values.items, "--rounds", values.rounds, "--type", type]
-    const args = ["--expose-gc", "--single-threaded", fileURLToPath(import.meta.url), ...flags]
+    const args = ["--expose-gc", "--single-threaded", import.meta.filename, ...flags]
     execFileSync(process.execPath, args, { stdio: "inherit" })
   }
 }

@@ -5,14 +5,13 @@
  *   npm run bench -- loads [PATTERN] [--seeds 3]
  */
 import { parseArgs } from "node:util"
-import { importSources } from "./Sources.mjs"
+import { LOADS, measure } from "../loads/Loads.ts"
 
 const { positionals: [pattern = ""], values: flags } = parseArgs({
   allowPositionals: true,
   options: { seeds: { type: "string", default: "3" } }
 })
 
-const { LOADS, measure } = await importSources("loads", ["Loads"])
 const names = Object.keys(LOADS).filter((name) => new RegExp(pattern).test(name))
 
 if (names.length === 0 || !/^[1-9]\d*$/.test(flags.seeds)) {

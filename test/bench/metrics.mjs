@@ -2,21 +2,12 @@
  * `npm run bench -- metrics`: the processor time and the memory that it takes to count one request
  * for `INFO` and the metrics. test/redis/metrics/CommandStats.medium.test.ts checks the memory.
  */
-import { build } from "esbuild"
-import { join } from "node:path"
 import { GCProfiler, getHeapStatistics } from "node:v8"
+import { CommandStats } from "../../src/redis/metrics/CommandStats.ts"
 
 const REQUESTS = 2_000_000
 const WARM_UP_ROUNDS = 4
 const ROUNDS = 7
-
-const { outputFiles: [bundle] } = await build({
-  entryPoints: [join(import.meta.dirname, "../../src/redis/metrics/CommandStats.ts")],
-  bundle: true,
-  format: "esm",
-  write: false
-})
-const { CommandStats } = await import(`data:text/javascript,${encodeURIComponent(bundle.text)}`)
 
 const stats = new CommandStats()
 const names = ["get", "set", "incr", "del", "hget", "hset", "mget", "client|id"]

@@ -2,14 +2,16 @@
  * `npm run bench -- scripts`: the processor time that a replica takes to apply a script, against
  * its commands as entries of their own. The script moves a job through a queue.
  */
-import { load } from "./BareStore.mjs"
+import * as Command from "../../src/contract/Command.ts"
+import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import * as FeatureLevel from "../../src/raft/FeatureLevel.ts"
 import { median, row } from "./Table.mjs"
 
 const JOBS = 10_000
 const WARM_UP_ROUNDS = 2
 const ROUNDS = 7
-
-const { Command, EncodedReply, FeatureLevel, Machine, Store } = await load()
 
 const SCRIPT = `
 local id, data = ARGV[1], ARGV[2]

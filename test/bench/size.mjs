@@ -6,9 +6,13 @@
  *   npm run bench -- size [--keys N]
  */
 import { execFileSync } from "node:child_process"
-import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
-import { load, used } from "./BareStore.mjs"
+import * as Command from "../../src/contract/Command.ts"
+import * as Machine from "../../src/kv/Machine.ts"
+import { Store } from "../../src/kv/store/Store.ts"
+import * as FeatureLevel from "../../src/raft/FeatureLevel.ts"
+import * as Proposal from "../../src/wire/Proposal.ts"
+import { used } from "./Heap.mjs"
 
 const { values } = parseArgs({
   options: { keys: { type: "string", default: "1000000" }, kind: { type: "string" } }
@@ -36,7 +40,6 @@ const KINDS = {
 }
 
 const measure = async (kind) => {
-  const { Command, FeatureLevel, Machine, Proposal, Store } = await load()
   const store = new Store()
   const session = { client: "0123456789abcdef", epoch: 1 }
   const before = used()
@@ -60,7 +63,7 @@ if (values.kind !== undefined) {
 } else {
   console.log(`bytes per key, with ${count} keys    heap, buffers     rss counted`)
   for (const kind of Object.keys(KINDS)) {
-    const self = fileURLToPath(import.meta.url)
+    const self = import.meta.filename
     const args = ["--expose-gc", "--max-old-space-size=8192", self, "--keys", values.keys]
     execFileSync(process.execPath, [...args, "--kind", kind], { stdio: "inherit" })
   }

@@ -14,19 +14,18 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:f
 import { tmpdir, totalmem } from "node:os"
 import { join } from "node:path"
 import { constants, performance, PerformanceObserver } from "node:perf_hooks"
-import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
-import * as LocalStore from "../../dist/access/replica/LocalStore.js"
-import * as Command from "../../dist/contract/Command.js"
-import * as ImmediateScheduler from "../../dist/live/ImmediateScheduler.js"
-import * as Garbage from "../../dist/live/memory/GarbageLimit.js"
-import * as NodeDisk from "../../dist/live/NodeDisk.js"
-import { Node } from "../../dist/node/Node.js"
-import * as NodeProgram from "../../dist/node/NodeProgram.js"
-import * as Timeouts from "../../dist/node/Timeouts.js"
-import { Network } from "../../dist/service/Network.js"
+import * as LocalStore from "../../src/access/replica/LocalStore.ts"
+import * as Command from "../../src/contract/Command.ts"
+import * as ImmediateScheduler from "../../src/live/ImmediateScheduler.ts"
+import * as Garbage from "../../src/live/memory/GarbageLimit.ts"
+import * as NodeDisk from "../../src/live/NodeDisk.ts"
+import { Node } from "../../src/node/Node.ts"
+import * as NodeProgram from "../../src/node/NodeProgram.ts"
+import * as Timeouts from "../../src/node/Timeouts.ts"
+import { Network } from "../../src/service/Network.ts"
 
 const { values } = parseArgs({
   options: {
@@ -288,7 +287,7 @@ const fillAndSnapshot = async () => {
 /** Runs a task in a new process, which begins with empty memory. */
 const inProcess = async (...words) => {
   const options = ["keys", "bytes", "later"].flatMap((name) => [`--${name}`, values[name]])
-  const path = fileURLToPath(import.meta.url)
+  const path = import.meta.filename
   const child = spawn(process.execPath, [path, ...words, ...options], {
     stdio: ["ignore", "inherit", "inherit"]
   })

@@ -5,7 +5,7 @@
  */
 import { once } from "node:events"
 import { connect, createServer } from "node:net"
-import * as Resp from "../../dist/wire/Resp.js"
+import * as Resp from "../../src/wire/Resp.ts"
 import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
 import { median, row } from "./Table.mjs"

@@ -21,9 +21,8 @@
  * else sees, and processes that the kernel ends with the first of them, however that ends. No
  * privileges are needed where unprivileged user namespaces are permitted.
  */
-import { build } from "esbuild"
 import { spawn } from "node:child_process"
-import { mkdtempSync, rmSync } from "node:fs"
+import { mkdtempDisposableSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { isPermitted, unshare } from "./Unshare.mjs"
@@ -32,12 +31,12 @@ const root = join(import.meta.dirname, "../..")
 
 const PROXIES = "--proxies"
 
-/** What these flags run instead of Main.ts: the program, and those that it starts. */
-const MODULES = {
-  "--judges": ["judges/Main", "judges/Member"],
-  "--shops": ["Shops"],
-  "--outages": ["Outages"],
-  "--cut-holder": ["CutHolder"]
+/** What these flags run instead of Main.ts. */
+const PROGRAMS = {
+  "--judges": "judges/Main.ts",
+  "--shops": "Shops.ts",
+  "--outages": "Outages.ts",
+  "--cut-holder": "CutHolder.ts"
 }
 
 /** Resolves to the exit code. */
@@ -51,30 +50,16 @@ const run = (signalToEnd, program, words) =>
     child.once("exit", (code) => resolve(code ?? 1))
   })
 
-const folder = mkdtempSync(join(tmpdir(), "raftcache-chaos-"))
-try {
-  const modules = MODULES[process.argv.find((word) => Object.hasOwn(MODULES, word))] ?? ["Main"]
-  const outfile = join(folder, `${modules[0]}.mjs`)
-  await build({
-    entryPoints: modules.map((name) => join(root, `test/chaos/${name}.ts`)),
-    outbase: import.meta.dirname,
-    outdir: folder,
-    outExtension: { ".js": ".mjs" },
-    // The members load the built package, as applications do.
-    alias: { "raftcache/promise": join(root, "dist/bundle/promise.cjs") },
-    external: ["*.cjs"],
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    target: "node26",
-    logLevel: "warning"
-  })
-  const words = [outfile, join(root, "dist/main.js"), folder, ...process.argv.slice(2)]
-  const hasNamespaces = !words.includes(PROXIES) && isPermitted()
-  if (!hasNamespaces) console.error("chaos: without namespaces, by proxies on the loopback")
-  process.exitCode = hasNamespaces
-    ? await run("SIGKILL", "unshare", [...unshare, process.execPath, ...words])
-    : await run("SIGTERM", process.execPath, [...words.filter((each) => each !== PROXIES), PROXIES])
-} finally {
-  rmSync(folder, { recursive: true, force: true })
-}
+using folder = mkdtempDisposableSync(join(tmpdir(), "raftcache-chaos-"))
+const program = PROGRAMS[process.argv.find((word) => Object.hasOwn(PROGRAMS, word))] ?? "Main.ts"
+const words = [
+  join(import.meta.dirname, program),
+  join(root, "dist/main.js"),
+  folder.path,
+  ...process.argv.slice(2)
+]
+const hasNamespaces = !words.includes(PROXIES) && isPermitted()
+if (!hasNamespaces) console.error("chaos: without namespaces, by proxies on the loopback")
+process.exitCode = hasNamespaces
+  ? await run("SIGKILL", "unshare", [...unshare, process.execPath, ...words])
+  : await run("SIGTERM", process.execPath, [...words.filter((each) => each !== PROXIES), PROXIES])

@@ -2,7 +2,6 @@
 import { execFileSync, fork } from "node:child_process"
 import { statSync } from "node:fs"
 import { join } from "node:path"
-import * as Commits from "../Commits.mjs"
 
 /** Far longer than a run takes, unless it is endless. */
 const RUN_LIMIT_MILLIS = 300_000
@@ -19,13 +18,6 @@ export const installPackages = () => {
   const [installed = 0, locked] = ["node_modules/.package-lock.json", "package-lock.json"]
     .map((file) => statSync(join(here, file), { throwIfNoEntry: false })?.mtimeMs)
   if (installed < locked) run(here, "npm", ["ci"])
-}
-
-export const ofCommit = (commit) => {
-  const api = `${commit}:src/testing/promise/ClusterApi.ts`
-  // Up to 0.10.0, `simulate` cannot delay a chosen disk or link.
-  const canDelay = run(root, "git", ["show", "--end-of-options", api]).includes("delay:")
-  return Commits.built(commit, canDelay ? undefined : join(here, "delays.patch"))
 }
 
 /** Starts a process for a built tree. Returns a function that resolves to the figures of a run. */

@@ -5,6 +5,7 @@
  */
 import { availableParallelism } from "node:os"
 import { parseArgs } from "node:util"
+import * as Commits from "../Commits.mjs"
 import { FAULTS, USUAL } from "./Faults.mjs"
 import { PRICES } from "./Prices.mjs"
 import { PROGRAMS } from "./Programs.mjs"
@@ -44,7 +45,7 @@ const readArguments = () => {
 
 /** The trees to run: the one to compare with, if any, and then the working tree. */
 const sidesOf = async ({ commit, noise }) => {
-  const other = commit === undefined ? [] : [{ name: commit, tree: await Trees.ofCommit(commit) }]
+  const other = commit === undefined ? [] : [{ name: commit, tree: await Commits.built(commit) }]
   const own = { name: "the working tree", tree: Trees.ofWorkingTree() }
   return [...noise ? [{ ...own, firstSeed: OTHER_SEED }] : other, own]
 }

@@ -1,6 +1,5 @@
 import { afterEach, assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
-import { build } from "esbuild"
 import type { ChildProcess } from "node:child_process"
 import { spawn } from "node:child_process"
 import { once } from "node:events"
@@ -34,18 +33,10 @@ const filesIn = (folder: string) => Effect.promise(() => FileSystem.readdir(fold
 const exited = (child: ChildProcess) => Effect.promise(() => once(child, "exit"))
 
 /** Starts another process that locks the folder. */
-const holder = (folder: string, workFolder: string) =>
+const holder = (folder: string) =>
   Effect.acquireRelease(
     Effect.promise(async () => {
-      const script = Path.join(workFolder, "holder.mjs")
-      const source = Path.join(import.meta.dirname, "FolderHolder.ts")
-      await build({
-        entryPoints: [source],
-        outfile: script,
-        bundle: true,
-        platform: "node",
-        format: "esm"
-      })
+      const script = Path.join(import.meta.dirname, "FolderHolder.ts")
       const child = spawn(process.execPath, [script, folder], {
         stdio: ["ignore", "pipe", "inherit"]
       })
@@ -85,7 +76,7 @@ describe("a folder lock", () => {
     () =>
       Effect.gen(function*() {
         const folder = yield* temporaryFolder
-        const child = yield* holder(folder, yield* temporaryFolder)
+        const child = yield* holder(folder)
         yield* assertHeld(folder)
         child.kill("SIGSTOP")
         yield* assertHeld(folder)
@@ -136,7 +127,7 @@ describe("a folder lock", () => {
         const first = yield* hold(folder)
         assert.include(yield* refusal, "this process has already opened")
         yield* first.release
-        yield* holder(folder, yield* temporaryFolder)
+        yield* holder(folder)
         for (const message of [yield* refusal, yield* refusal]) {
           assert.include(message, "another running node")
         }

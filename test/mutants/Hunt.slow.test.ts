@@ -37,6 +37,16 @@ describe("a hunt", { timeout: TIMEOUT_MILLIS }, () => {
     assert.deepStrictEqual(await hunted(harmless, { seeds: 2 }), { _tag: "NotFound" })
   })
 
+  it("fails for an edit of a file that the simulator does not load", async () => {
+    const unloaded = {
+      ...named("V01"),
+      file: "main.ts",
+      find: "The `raftcache` program",
+      replace: ""
+    }
+    await expect(hunted(unloaded)).rejects.toThrow("the simulator does not load src/main.ts")
+  })
+
   it("counts no run that the program without the edit fails, too", async () => {
     const mutant = named("V01")
     expect(await hunted(mutant, {}, mutant)).toMatchObject({ _tag: "OriginalFails" })

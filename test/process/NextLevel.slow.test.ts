@@ -1,7 +1,6 @@
-/** The mechanism of feature levels, with a build in which GETDEL is new at the next level. */
+/** The mechanism of feature levels, with a copy of the sources in which GETDEL is new at the next level. */
 import { afterEach, assert, it } from "@effect/vitest"
-import { buildSync } from "esbuild"
-import { cpSync, writeFileSync } from "node:fs"
+import { cpSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { NEWEST } from "../../src/raft/FeatureLevel.ts"
 import { VERSION_MAX } from "../../src/wire/Handshake.ts"
@@ -24,34 +23,17 @@ const EDITS = [
   ]
 ] as const
 
-const buildNext = (): string => {
+const nextProgram = (): string => {
   const folder = temporaryFolder()
-  for (const name of ["src", "package.json", "tsconfig.json"]) {
+  for (const name of ["src", "package.json"]) {
     cpSync(join(ROOT, name), join(folder, name), { recursive: true })
   }
   for (const [file, find, replace] of EDITS) {
     const edit = { id: file, title: "", source: "", file, find, replace }
     writeFileSync(join(folder, "src", file), edited(folder, edit))
   }
-  // The whole build takes much longer.
-  buildSync({
-    absWorkingDir: folder,
-    nodePaths: [join(ROOT, "node_modules")],
-    entryPoints: ["src/main.ts"],
-    outdir: "dist",
-    bundle: true,
-    splitting: true,
-    platform: "node",
-    format: "esm",
-    target: "node26",
-    // For the CommonJS modules behind --http.
-    banner: {
-      js: `var require = process.getBuiltinModule("module").createRequire(import.meta.url);`
-    },
-    // The bundle lacks the trace page of the simulator, which only the whole build makes.
-    logLevel: "error"
-  })
-  return join(folder, "dist/main.js")
+  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"), "junction")
+  return join(folder, "src/main.ts")
 }
 
 afterEach(cleanUp)
@@ -59,7 +41,7 @@ afterEach(cleanUp)
 it(
   "the next level is held back, rolled back, and raised, and then excludes this build",
   async () => {
-    const next = buildNext()
+    const next = nextProgram()
     const cluster = await Cluster.start()
     const [n1, n2, n3] = cluster.nodes as [Node, Node, Node]
     const restart = async (node: Node, script: string | undefined, environment = {}) => {

@@ -4,17 +4,11 @@
  *
  *   node test/sim/common-marks.mjs > test/sim/common-marks.txt
  */
-import { buildSync } from "esbuild"
-import { join } from "node:path"
 import { Simulation } from "../../dist/bundle/sim.js"
+import { required } from "../../src/sim/engine/Marks.ts"
 
 const RUNS = 500
 const COMMON_RUNS = RUNS / 20
-
-// The package does not export the list of marks.
-const entryPoints = [join(import.meta.dirname, "../../src/sim/engine/Marks.ts")]
-const [{ text }] = buildSync({ entryPoints, write: false }).outputFiles
-const { required } = await import(`data:text/javascript,${encodeURIComponent(text)}`)
 
 const runs = new Map()
 for (let seed = 1; seed <= RUNS; seed++) {

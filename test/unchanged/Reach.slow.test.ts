@@ -49,19 +49,14 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
       .toMatchObject({ status: 1, stdout: expect.stringContaining(`"${run}" differs`) })
   })
 
-  it("runs the sources of a commit that lacks the generated runs", async () => {
-    edit(KEYS, DELETED, "true")
-    expect(await unchanged("HEAD~", "--only", "calls with promises")).toMatchObject({ status: 1 })
-  })
-
   it("has the same hashes in another process, and after a harmless edit", async () => {
     const only = ["--seeds", "1", "--only", "^(?!seed |load )"]
     const first = await unchanged("HEAD", ...only)
     edit(KEYS, DELETED, `reply?._tag === "Integer" && 1 === reply.value`)
     edit("src/cli/Dev.ts", "import", `import "node:os"\n\n// A comment.\ntype A = 1\nimport`)
     expect(first.stdout).toContain("behaves like HEAD. Runs compared: 8.")
-    expect(await unchanged("HEAD~", ...only))
-      .toMatchObject({ status: 0, stdout: first.stdout.replace("HEAD", "HEAD~") })
+    expect(await unchanged("HEAD", ...only))
+      .toMatchObject({ status: 0, stdout: first.stdout })
   })
 
   it("lists the new and the removed lines that no run has executed", async () => {

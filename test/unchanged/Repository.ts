@@ -23,7 +23,7 @@ const TESTS = [
 
 /**
  * A copy of the project for the tests of a suite, whose edits are undone after each test. `HEAD~`
- * lacks the generated runs, like 0.10.0, and `HEAD~2` is empty.
+ * is empty.
  */
 export const useRepository = () => {
   const cwd = mkdtempSync(join(tmpdir(), "raftcache-repository-"))
@@ -47,8 +47,6 @@ export const useRepository = () => {
     for (const path of [...PROJECT, ...TESTS.map((name) => `test/${name}`)]) {
       cpSync(join(root, path), join(cwd, path), { recursive: true })
     }
-    git("add", ".", ":!test/unchanged/GeneratedRuns.ts")
-    git("commit", "--no-gpg-sign", "-m", "Older runs")
     git("add", ".")
     git("commit", "--no-gpg-sign", "-m", "Sources")
     symlinkSync(join(root, "node_modules"), join(cwd, "node_modules"), "junction")

@@ -40,7 +40,7 @@ describe("npm run unchanged", { timeout: 120_000 }, () => {
   it.each([
     [["--help"], "Usage"],
     [["no-such-commit"], "no-such-commit"],
-    [["HEAD~2"], "Choose a later commit"],
+    [["HEAD~"], "Choose a later commit"],
     [["HEAD", "--only", "no such run"], "no run of both trees matches"]
   ])("does not claim that nothing has changed if it cannot compare: %j", async (words, message) => {
     expect(await unchanged(...words))

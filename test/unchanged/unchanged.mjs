@@ -7,17 +7,9 @@
  */
 import { build } from "esbuild"
 import { once } from "node:events"
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  symlinkSync
-} from "node:fs"
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join, relative, sep } from "node:path"
+import { join } from "node:path"
 import { parseArgs } from "node:util"
 import { MessageChannel, Worker } from "node:worker_threads"
 import * as Commits from "../Commits.mjs"
@@ -54,28 +46,15 @@ const readArguments = () => {
 
 /** Returns a folder with the files of a commit, and with its packages. */
 const checkOut = async (commit) => {
-  const tree = join(folder, "tree")
-  mkdirSync(tree)
-  await Commits.checkOut(commit, tree)
-  if (!existsSync(join(tree, RUNS))) {
-    throw new Error(`${commit} has no ${RUNS}, and its hashes omit replies. Choose a later commit`)
+  const tree = await Commits.checkOut(commit)
+  if (!existsSync(join(tree, GENERATED_RUNS))) {
+    throw new Error(`${commit} has no ${GENERATED_RUNS}. Choose a later commit`)
   }
   const [lock, own] = [tree, root].map((each) => readFileSync(join(each, "package-lock.json")))
   if (!lock.equals(own)) await Commits.linkPackages(tree)
   else symlinkSync(join(root, "node_modules"), join(tree, "node_modules"), "junction")
   return tree
 }
-
-/** Makes the runs of the working tree use the sources and the loads of another tree. */
-const sourcesOf = (tree) => ({
-  name: "sources",
-  setup: ({ onResolve }) =>
-    onResolve({ filter: /^\.\.\// }, ({ path, resolveDir }) => {
-      const file = relative(root, join(resolveDir, path))
-      const isOfTree = ["src", join("test", "loads")].some((each) => file.startsWith(each + sep))
-      return isOfTree ? { path: join(tree, file.replace(/\.js$/, ".ts")) } : undefined
-    })
-})
 
 /** The generators import Vitest only for checks that no run calls. It cannot be loaded here. */
 const withoutVitest = {
@@ -85,14 +64,13 @@ const withoutVitest = {
 }
 
 /**
- * A tree uses its own runs if it has all kinds, because a refactoring may change the internals that
- * the runs call.
+ * Each tree uses its own runs, because a refactoring may change the internals that they call. They
+ * are bundled, because the imports of older commits name `.js` files, which do not exist.
  */
 const bundle = async (tree, outfile) => {
-  const hasAllRuns = existsSync(join(tree, GENERATED_RUNS))
   await build({
-    entryPoints: [join(hasAllRuns ? tree : root, RUNS)],
-    plugins: hasAllRuns ? [withoutVitest] : [withoutVitest, sourcesOf(tree)],
+    entryPoints: [join(tree, RUNS)],
+    plugins: [withoutVitest],
     outfile,
     bundle: true,
     platform: "node",

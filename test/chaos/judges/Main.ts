@@ -26,7 +26,7 @@ const { values } = parseArgs({
 
 const files = {
   main,
-  program: join(folder, "judges/Member.mjs"),
+  program: join(import.meta.dirname, "Member.ts"),
   redirect: join(main, "../../test/chaos/Redirect.mjs")
 }
 

@@ -24,7 +24,7 @@ export interface Stage {
 export interface Files {
   /** The command `raftcache`. */
   readonly main: string
-  /** Member.ts, bundled. */
+  /** The path of Member.ts. */
   readonly program: string
   /** Redirect.mjs. */
   readonly redirect: string

@@ -6,18 +6,16 @@ import { Queue } from "bullmq"
 import { Redis } from "ioredis"
 import { join } from "node:path"
 import { setTimeout } from "node:timers/promises"
-import { importSources } from "../../bench/Sources.mjs"
+import { FaultyCluster } from "../../chaos/FaultyCluster.ts"
+import { Namespaces } from "../../chaos/Namespaces.ts"
+import { eventually } from "../../process/Eventually.ts"
+import { MAIN, Program } from "../../process/Program.ts"
 import { startProxy } from "./Haproxy.mjs"
 import * as Languages from "./Languages.mjs"
 import * as Manual from "./Manual.mjs"
 import { HTTP_PORT, startService } from "./Service.mjs"
 
 if (process.pid !== 1) throw new Error("this program changes the network. Start it with Run.mjs")
-
-const { eventually, FaultyCluster, MAIN, Namespaces, Program } = await importSources(
-  "chaos",
-  ["FaultyCluster", "Namespaces", "../process/Eventually", "../process/Program"]
-)
 
 const PAUSE_MILLIS = 500
 const LIMIT_MILLIS = 60_000

@@ -3,14 +3,15 @@
  * RAFTCACHE_SEARCH_DEPARTURES is the most departures in a schedule.
  */
 import { assert, describe, it } from "@effect/vitest"
+import type { Plugin } from "esbuild"
 import { build } from "esbuild"
 import { createRequire } from "node:module"
 import { join } from "node:path"
 import { compileFunction } from "node:vm"
 import { IS_LONG } from "../../Long.ts"
 import type { Mutant } from "../../mutants/Mutant.ts"
+import { edited } from "../../mutants/Mutant.ts"
 import { mutants } from "../../mutants/Mutants.ts"
-import { mutation } from "../../mutants/Simulator.ts"
 import { defined } from "../Insist.ts"
 import { scenarios } from "./Scenarios.ts"
 import type * as Searching from "./Search.ts"
@@ -42,6 +43,16 @@ const searched = Object.entries(scenarios).filter(([name]) =>
 
 const root = join(import.meta.dirname, "../../..")
 
+/** Makes esbuild bundle the sources with the edit. */
+const mutation = (mutant: Mutant): Plugin => ({
+  name: "mutation",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /\.ts$/ }, ({ path }) =>
+      path === join(root, "src", mutant.file)
+        ? { contents: edited(root, mutant), loader: "ts" }
+        : undefined)
+})
+
 /** The search, bundled with the core. A bundle also runs faster than vitest's modules. */
 const bundled = async (bug?: Mutant): Promise<typeof Searching> => {
   const { outputFiles } = await build({
@@ -50,7 +61,7 @@ const bundled = async (bug?: Mutant): Promise<typeof Searching> => {
     write: false,
     platform: "node",
     target: "node26",
-    plugins: bug === undefined ? [] : [mutation(bug, root)]
+    plugins: bug === undefined ? [] : [mutation(bug)]
   })
   const module = { exports: {} }
   const load = compileFunction(outputFiles[0]!.text, ["module", "require"])
