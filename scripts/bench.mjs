@@ -8,13 +8,10 @@ import { spawnSync } from "node:child_process"
 import { join } from "node:path"
 
 const FILES = new Map([
-  ["bulk", "bulk.mjs"],
   ["caching", "../libraries/caching.mjs"],
   ["calls", "calls.mjs"],
-  ["catch-up", "catch-up.mjs"],
   ["clients", "../libraries/recipes/bench.mjs"],
   ["commands", "commands.mjs"],
-  ["compare", "compare.mjs"],
   ["connect", "connect.mjs"],
   ["connections", "connections.mjs"],
   ["counts", "counts.mjs"],
@@ -27,11 +24,9 @@ const FILES = new Map([
   ["handover", "handover.mjs"],
   ["items", "items.mjs"],
   ["jobs", "../libraries/jobs.mjs"],
-  ["keys", "keys.mjs"],
   ["large-store", "large-store.mjs"],
   ["loads", "loads.mjs"],
   ["maintenance", "maintenance.mjs"],
-  ["memory", "memory.mjs"],
   ["metrics", "metrics.mjs"],
   ["next", "../libraries/next.mjs"],
   ["overload", "overload.mjs"],
@@ -42,9 +37,7 @@ const FILES = new Map([
   ["size", "size.mjs"],
   ["snapshot", "snapshot.mjs"],
   ["threads", "threads.mjs"],
-  ["transfers", "transfers.mjs"],
-  ["values", "values.mjs"],
-  ["worst", "worst.mjs"]
+  ["values", "values.mjs"]
 ])
 
 const isNamed = process.argv.length > 2 && !process.argv[2].startsWith("-")

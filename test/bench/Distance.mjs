@@ -27,8 +27,7 @@ export const delayed = async (port, tripMillis = TRIP_MILLIS) => {
   return server.address().port
 }
 
-/** `script` is the program of the nodes, by default the built one. */
-export const startNodes = async (folder, sync, script) => {
+export const startNodes = async (folder, sync) => {
   const ports = await Processes.freePorts(2 * IDS.length)
   const far = await Promise.all(ports.map((port) => delayed(port)))
   const nodes = IDS.map((id, at) => {
@@ -39,7 +38,7 @@ export const startNodes = async (folder, sync, script) => {
       "election-timeout": 3_000,
       sync
     })
-    return new Processes.Node(id, ports[IDS.length + at], join(folder, id), flags, { script })
+    return new Processes.Node(id, ports[IDS.length + at], join(folder, id), flags)
   })
   await Promise.all(nodes.map((node) => node.start()))
   await Promise.all(nodes.map((node) => node.raised()))
