@@ -1,17 +1,24 @@
 import { assert, describe, it } from "@effect/vitest"
 import { transformSync } from "esbuild"
+import { globSync } from "node:fs"
 import { join } from "node:path"
 import * as Mutant from "./Mutant.ts"
 import { mutants } from "./Mutants.ts"
 
 const root = join(import.meta.dirname, "../..")
 
-/** The fewest mutants that the table may have. */
-const LEAST = 40
-
 describe("the table of mutants", () => {
-  it(`has at least ${LEAST} mutants with unique ids`, () => {
-    assert.isAtLeast(mutants.length, LEAST)
+  it("has the mutants of every list in this folder", async () => {
+    const ids = mutants.map(({ id }) => id)
+    const lists = globSync("?*Mutants.ts", { cwd: import.meta.dirname })
+    assert.isNotEmpty(lists)
+    for (const name of lists) {
+      const list: { mutants: typeof mutants } = await import(join(import.meta.dirname, name))
+      assert.deepStrictEqual(list.mutants.map(({ id }) => id).filter((id) => !ids.includes(id)), [])
+    }
+  })
+
+  it("has unique ids", () => {
     assert.strictEqual(new Set(mutants.map(({ id }) => id)).size, mutants.length)
   })
 
