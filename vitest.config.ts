@@ -3,7 +3,7 @@
  *
  * - `*.test.ts` takes less than 3 s, or is the main test of a part: `npm test`.
  * - `*.medium.test.ts` takes longer, and still runs for every commit: `npm run test:medium`.
- * - `*.slow.test.ts` runs at night, with the tests of the examples: `npm run test:slow`.
+ * - `*.slow.test.ts` runs before a release, with the tests of the examples: `npm run test:slow`.
  *
  * The project `client` runs tests of the embedded API again, through `connect`
  * (test/entrances/Connected.ts). The project `restored` runs them, and those of the adapters, with

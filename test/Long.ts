@@ -1,6 +1,6 @@
 /**
- * The long form of random and exhaustive tests. `npm run test:long` runs it, and `npm test` a part
- * of it.
+ * The long form of random and exhaustive tests. `.ci/long properties` runs it, and `npm test` a
+ * part of it.
  */
 export const IS_LONG = process.env["RAFTCACHE_LONG_TESTS"] === "1"
 

@@ -4,10 +4,9 @@
  */
 import * as fc from "fast-check"
 import { afterEach } from "vitest"
-import { IS_LONG } from "./Long.ts"
 import { turn } from "./Turn.ts"
 
-// `npm test` tries the same cases in every run. `npm run test:long` draws new ones.
-if (!IS_LONG) fc.configureGlobal({ seed: 1 })
+// `npm test` tries the same cases in every run. `.ci/long properties` sets a new seed.
+fc.configureGlobal({ seed: Number(process.env["RAFTCACHE_PROPERTY_SEED"] ?? 1) })
 
 afterEach(turn)

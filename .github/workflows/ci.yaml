@@ -13,7 +13,7 @@ jobs:
   checks:
     name: ${{ github.event_name == 'schedule' && '.ci/long' || '.ci/run' }}
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ github.event_name == 'schedule' && 330 || 90 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 150 || 90 }}
     # The steps run as root on Debian 12, whose Redis is the one that replies are compared with.
     container:
       image: node:26-bookworm
@@ -28,8 +28,6 @@ jobs:
         run: git config --system --add safe.directory '*'
       - if: github.event_name != 'schedule'
         run: .ci/run
-      - if: github.event_name == 'schedule'
-        uses: mamba-org/setup-micromamba@v2
       - if: github.event_name == 'schedule'
         run: .ci/long
 

@@ -7,6 +7,6 @@ export const counts = (): string => {
     "| mutants that | number | checked by |",
     "|---|--:|---|",
     `| [name a test](#named-tests) | ${byTest} | \`.ci/long named\`, which checks all of them |`,
-    `| name no test | ${mutants.length - byTest} | \`.ci/long\`, which hunts a sample |`
+    `| name no test | ${mutants.length - byTest} | \`.ci/long mutants\`, which hunts a sample |`
   ].join("\n")
 }
