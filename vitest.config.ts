@@ -6,8 +6,8 @@
  * - `*.slow.test.ts` runs before a release, with the tests of the examples: `npm run test:slow`.
  *
  * The project `client` runs tests of the embedded API again, through `connect`
- * (test/entrances/Connected.ts). The project `restored` runs them, and those of the adapters, with
- * the log indexes of a restored cluster. Those of `test/libraries` need packages of their own,
+ * (test/entrypoints/Connected.ts). The project `restored` runs them, and those of the adapters,
+ * with the log indexes of a restored cluster. Those of `test/libraries` need packages of their own,
  * which their commands install. The project `heap` gives a new worker to the tests that count all
  * objects on the heap, because a count is much slower in a worker that has run many other files.
  */
@@ -22,7 +22,7 @@ const HEAP_TESTS = "test/budgets/Retained.slow.test.ts"
 const LIBRARY_TESTS = "test/libraries/*.test.mjs"
 const ENVOY_TESTS = "test/libraries/Envoy.test.mjs"
 const CLIENT_TESTS = [
-  "test/{adapters/effect,entrances}/*.test.ts",
+  "test/{adapters/effect,entrypoints}/*.test.ts",
   "test/promise/Lifetimes.slow.test.ts"
 ]
 const RESTORED_TESTS = [...CLIENT_TESTS, "test/adapters/{KeyvCost,Marks,Pages,Session}.test.ts"]
@@ -51,7 +51,7 @@ const restoredStorage = {
   enforce: "pre" as const,
   resolveId: (id: string, importer = "") =>
     id.endsWith("/EphemeralStorage.ts") && importer.endsWith("/MemoryNode.ts")
-      ? fileURLToPath(new URL("test/entrances/RestoredStorage.ts", import.meta.url))
+      ? fileURLToPath(new URL("test/entrypoints/RestoredStorage.ts", import.meta.url))
       : undefined
 }
 
@@ -109,7 +109,8 @@ const withLibraries = (name: string, files: string, exclude: Array<string> = [])
 export default defineConfig({
   test: {
     maxWorkers: WORKERS,
-    // A worker loads Effect and the sources once, not for each file. Tests restore what they change.
+    // A worker loads Effect and the sources once, not for each file. Tests restore what they
+    // change.
     isolate: false,
     // Nodes log much. Only a test that fails shows its logs.
     silent: "passed-only",

@@ -1,4 +1,4 @@
-/** What the definitions of state machines have in common, in all entrances. */
+/** What the definitions of state machines have in common, in all entry points. */
 
 /** The log index, the time and the version at which a command is applied. The same on all nodes. */
 export interface Moment {
@@ -14,7 +14,7 @@ export interface Moment {
   readonly version: number
 }
 
-/** A definition without its schemas `command` and `part`, which each entrance adds. */
+/** A definition without its schemas `command` and `part`, which each entry point adds. */
 export interface Definition<Name extends string, State, Command, Answer, Part> {
   /**
    * The name of the state machine. A data folder can only be used with the name for which it was

@@ -1,6 +1,7 @@
 /**
- * The options of requests. `D` is what an entrance takes as a duration. Each entrance extends these
- * interfaces under names of its own, by which the declarations of an application can refer to them.
+ * The options of requests. `D` is what an entry point takes as a duration. Each entry point extends
+ * these interfaces under names of its own, by which the declarations of an application can refer to
+ * them.
  */
 import type { Grant, Position, ReadMode, Shape } from "./Data.ts"
 

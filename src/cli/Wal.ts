@@ -6,7 +6,7 @@ import { Data, Effect, Result } from "effect"
 import * as Path from "node:path"
 import * as FolderLock from "../live/FolderLock.ts"
 import * as FolderReader from "../live/FolderReader.ts"
-import * as LogSurvey from "../node/log/LogSurvey.ts"
+import * as LogInspection from "../node/log/LogInspection.ts"
 import type { DiskError } from "../service/Disk.ts"
 import type { StorageError } from "../service/Storage.ts"
 import type { CommandError } from "./CommandError.ts"
@@ -60,17 +60,17 @@ export const run = (
     const lock = yield* Effect.mapError(FolderLock.stateOf(folder), unreadable(folder))
     if (lock === "Unknown") yield* Effect.logWarning(UNKNOWN_LOCK)
     const isRunning = lock !== "Free"
-    const survey = yield* LogSurvey.make(listing.visit).pipe(
+    const inspection = yield* LogInspection.make(listing.visit).pipe(
       Effect.provide(FolderReader.layer(folder)),
       Effect.mapError(unreadable(folder))
     )
-    const report = { location: folder, isRunning, survey, listing }
+    const report = { location: folder, isRunning, inspection, listing }
     const describe = action === "inspect" ? WalText.inspect : WalText.verify
     const text = json ? WalText.json(action, report) : describe(report)
     // An error ends the process, which would cut off what a slow pipe has not taken yet.
     yield* WalReplay.write(text)
-    if (Result.isFailure(survey.outcome)) {
-      const { message, reason } = survey.outcome.failure
+    if (Result.isFailure(inspection.outcome)) {
+      const { message, reason } = inspection.outcome.failure
       return yield* new WalError({
         message: isRunning && reason === "Corrupt" ? WHILE_RUNNING : message
       })

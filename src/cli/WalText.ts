@@ -4,7 +4,7 @@
  */
 import { Result } from "effect"
 import * as CommandText from "../kv/CommandText.ts"
-import type * as LogSurvey from "../node/log/LogSurvey.ts"
+import type * as LogInspection from "../node/log/LogInspection.ts"
 import * as SnapshotFiles from "../node/log/SnapshotFiles.ts"
 import type { HardState } from "../raft/Action.ts"
 import * as Configurations from "../raft/Configuration.ts"
@@ -21,7 +21,7 @@ export interface Range {
 }
 
 export interface Listing {
-  readonly visit: LogSurvey.Visit
+  readonly visit: LogInspection.Visit
   readonly records: ReadonlyArray<RecordLines>
   /** Returns the number of lines that there would be without `limitLines`. */
   readonly lines: () => number
@@ -78,7 +78,7 @@ export const makeListing = (range: Range | undefined, limitLines: number): Listi
   const records: Array<RecordLines> = []
   let lines = 0
   const { from, to } = range ?? { from: 0, to: Infinity }
-  const visit: LogSurvey.Visit = ({ file }, record, offset, bytes) => {
+  const visit: LogInspection.Visit = ({ file }, record, offset, bytes) => {
     const parts = partsOf(record).map((part) => ({
       ...part,
       entries: part.entries.filter(({ index }) => index >= from && index <= to)
@@ -144,12 +144,12 @@ const lineOf = (entry: Entry): EntryLine => ({
 export interface Report {
   readonly location: string
   readonly isRunning: boolean
-  readonly survey: LogSurvey.Survey
+  readonly inspection: LogInspection.Inspection
   readonly listing: Listing
 }
 
 export const inspect = (report: Report): string => {
-  const { listing, survey: { segments } } = report
+  const { listing, inspection: { segments } } = report
   const body = segments.flatMap((segment) => [
     describeSegment(segment),
     ...listing.records.filter(({ file }) => file === segment.file).flatMap(describeRecord)
@@ -164,11 +164,11 @@ export const inspect = (report: Report): string => {
 }
 
 export const verify = (report: Report): string =>
-  [...head(report), ...report.survey.segments.map(describeSegment), ...verdict(report), ""]
+  [...head(report), ...report.inspection.segments.map(describeSegment), ...verdict(report), ""]
     .join("\n")
 
 const head = (
-  { isRunning, location, survey: { folder, outcome } }: Report
+  { isRunning, location, inspection: { folder, outcome } }: Report
 ): ReadonlyArray<string> => [
   `${location}: node ${folder.nodeId}${ofMembers(outcome)}`,
   `cluster ${folder.clusterId}, incarnation ${folder.incarnation}, start ${folder.start}, ` +
@@ -177,7 +177,7 @@ const head = (
 ]
 
 /** Describes the members, which are known only if the log is undamaged. */
-const ofMembers = (outcome: LogSurvey.Survey["outcome"]): string => {
+const ofMembers = (outcome: LogInspection.Inspection["outcome"]): string => {
   if (Result.isFailure(outcome)) return ""
   const members = Configurations.describe(outcome.success.configuration)
   return members === "" ? " (no members are known yet)" : ` of ${members}`
@@ -185,7 +185,7 @@ const ofMembers = (outcome: LogSurvey.Survey["outcome"]): string => {
 
 const RUNNING = "a node is running on this folder: the log may change while it is being read"
 
-const describeSegment = (segment: LogSurvey.Segment): string => {
+const describeSegment = (segment: LogInspection.Segment): string => {
   const { file, firstIndex, lastIndex, records, sizeBytes } = segment
   const entries = firstIndex === undefined ? "no entries" : `entries ${firstIndex} to ${lastIndex}`
   return `${file}  ${many(sizeBytes, "byte")}, ${many(records, "record")}, ${entries}`
@@ -218,18 +218,18 @@ const withoutEntries = (baseIndex: Index): string =>
 const describeHardState = ({ term, vote }: HardState): string =>
   `term ${term}, ${vote === undefined ? "no vote" : `vote for ${vote}`}`
 
-const verdict = ({ isRunning, survey }: Report): ReadonlyArray<string> => {
-  const position = stop(survey)
-  if (Result.isFailure(survey.outcome)) {
+const verdict = ({ isRunning, inspection }: Report): ReadonlyArray<string> => {
+  const position = stop(inspection)
+  if (Result.isFailure(inspection.outcome)) {
     return [`not sound${position === undefined ? "" : `: ${position.file}, byte ${position.byte}`}`]
   }
-  const { baseIndex, hardState, lastEntry, snapshot, torn } = survey.outcome.success
-  const { bytes, records } = totals(survey)
+  const { baseIndex, hardState, lastEntry, snapshot, torn } = inspection.outcome.success
+  const { bytes, records } = totals(inspection)
   const last = lastEntry.index === 0
     ? "no entries"
     : `last entry ${lastEntry.index} of term ${lastEntry.term}`
   return [
-    `sound: ${many(survey.segments.length, "segment")}, ${many(records, "record")}, ` +
+    `sound: ${many(inspection.segments.length, "segment")}, ${many(records, "record")}, ` +
     `${many(bytes, "byte")}, ${last}, ${describeHardState(hardState)}`,
     ...(snapshot === undefined ? [] : [
       `snapshot ${snapshot.file}: up to entry ${snapshot.id.index} of term ${snapshot.id.term}, ` +
@@ -245,27 +245,27 @@ const verdict = ({ isRunning, survey }: Report): ReadonlyArray<string> => {
 }
 
 /** The position at which reading stopped early; `undefined` if everything was read. */
-const stop = ({ segments }: LogSurvey.Survey) => {
+const stop = ({ segments }: LogInspection.Inspection) => {
   const last = segments.at(-1)
   return last === undefined || last.soundBytes === last.sizeBytes
     ? undefined
     : { file: last.file, byte: last.soundBytes }
 }
 
-const totals = ({ segments }: LogSurvey.Survey) => ({
+const totals = ({ segments }: LogInspection.Inspection) => ({
   bytes: segments.reduce((sum, { soundBytes }) => sum + soundBytes, 0),
   records: segments.reduce((sum, { records }) => sum + records, 0)
 })
 
 export const json = (action: "inspect" | "verify", report: Report): string => {
-  const { isRunning, listing, location, survey } = report
-  const { folder, outcome, segments } = survey
+  const { isRunning, listing, location, inspection } = report
+  const { folder, outcome, segments } = inspection
   const listed = action === "verify" ? {} : {
     records: listing.records,
     linesLeftOut: Math.max(0, listing.lines() - listing.limitLines)
   }
   const verdict = Result.match(outcome, {
-    onFailure: ({ message, reason }) => ({ sound: false, reason, message, at: stop(survey) }),
+    onFailure: ({ message, reason }) => ({ sound: false, reason, message, at: stop(inspection) }),
     onSuccess: (sound) => ({ sound: true, ...sound })
   })
   return `${JSON.stringify({ location, isRunning, folder, segments, ...listed, ...verdict })}\n`

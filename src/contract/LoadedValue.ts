@@ -21,7 +21,7 @@ export const versionOf = (format: string): number => {
   return at === -1 ? 1 : Number(format.slice(at + 1))
 }
 
-export type Line = [
+export type Header = [
   version: 1,
   format: string,
   staleMillis: number,
@@ -35,7 +35,7 @@ export const NEWLINE = 0x0a
 const FORMAT = String.raw`(?:${FORMATS.join("|")})(?:@\d+)?`
 const JSON_TEXT = String.raw`"(?:[^"\\\0-\x1f]|\\["\\bfnrt]|\\u[\da-f]{4})*"`
 
-/** Matches a `Line` that has one of the formats and a prefix. It captures the prefix. */
+/** Matches a `Header` that has one of the formats and a prefix. It captures the prefix. */
 export const LINE = new RegExp(
   String.raw`^\[1,"${FORMAT}",[\d.]+,(?:null|\[(?:".*")?\]),(${JSON_TEXT})(?:,\d+)?\]$`
 )

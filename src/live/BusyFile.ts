@@ -8,7 +8,7 @@ import { codeOf } from "./SystemError.ts"
 import * as SystemTime from "./SystemTime.ts"
 
 /** Limits the pauses of one call in all, because a lack of permission has the same codes. */
-export const PATIENCE_MILLIS = 10_000
+export const TIMEOUT_MILLIS = 10_000
 
 const PAUSE_MILLIS = 20
 
@@ -16,7 +16,7 @@ const BUSY = ["EACCES", "EBUSY", "EPERM"]
 
 type Done = (error: Error | null) => void
 
-const repeat = (call: (done: Done) => void, done: Done, leftMillis = PATIENCE_MILLIS): void =>
+const repeat = (call: (done: Done) => void, done: Done, leftMillis = TIMEOUT_MILLIS): void =>
   call((error) => {
     if (process.platform !== "win32" || !BUSY.includes(codeOf(error) ?? "")) return done(error)
     if (leftMillis <= 0) return done(stillBusy(error!))
@@ -26,7 +26,7 @@ const repeat = (call: (done: Done) => void, done: Done, leftMillis = PATIENCE_MI
 /** Has no code, which would be reported as a read-only folder. */
 const stillBusy = (cause: Error): Error =>
   new Error(
-    `${cause.message}, for ${PATIENCE_MILLIS / 1000} s. Another program has the file open, or ` +
+    `${cause.message}, for ${TIMEOUT_MILLIS / 1000} s. Another program has the file open, or ` +
       "this user may not change it. Exclude the folder from virus scans, and check its permissions",
     { cause }
   )

@@ -1,6 +1,6 @@
 /** Logs the progress of a node that needs long to catch up after its start. */
 import { Effect, Layer, type Scope } from "effect"
-import * as Checkups from "../node/checks/Checkups.ts"
+import * as PeerChecks from "../node/checks/PeerChecks.ts"
 import { Node } from "../node/Node.ts"
 import { monotonicNow } from "../service/MonotonicTime.ts"
 
@@ -28,11 +28,11 @@ const report = (started: () => Node["Service"] | undefined): Effect.Effect<void>
   Effect.gen(function*() {
     const startMillis = yield* monotonicNow
     // Under steady writes, a node is always a little behind. So it has caught up when it has
-    // applied what it knew of one poll earlier. A checkup tells it the leader's last entry.
+    // applied what it knew of one poll earlier. A peer check tells it the leader's last entry.
     let [goal, hadLeader, hasLogged] = [Infinity, false, false]
     let [polledMillis, dueMillis] = [0, INTERVAL_MILLIS]
     for (;;) {
-      yield* Effect.sleep(Checkups.INTERVAL_MILLIS)
+      yield* Effect.sleep(PeerChecks.INTERVAL_MILLIS)
       const [node, millis] = [started(), (yield* monotonicNow) - startMillis]
       const subject = `after ${Math.round(millis / 1_000)} s, this node`
       if (node !== undefined) {

@@ -11,7 +11,7 @@ import { Replica } from "./Replica.ts"
 import type { Replicated } from "./Replicated.ts"
 import { tagOf } from "./Replicated.ts"
 
-export interface Parts<State, Command, Answer> {
+export interface Dependencies<State, Command, Answer> {
   readonly node: Node["Service"]
   readonly replica: Replica<State, Command, Answer>
 }
@@ -19,7 +19,7 @@ export interface Parts<State, Command, Answer> {
 export const layer =
   <State, Command, Answer>(machine: Rules<State, Command, Answer>) =>
   (
-    { node, replica }: Parts<State, Command, Answer>,
+    { node, replica }: Dependencies<State, Command, Answer>,
     { reads }: NodeOptions.Valid
   ): Layer.Layer<Replicated<string>> =>
     Layer.effect(

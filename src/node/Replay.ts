@@ -8,7 +8,7 @@ import type { Applier } from "./Applier.ts"
 import * as Ticker from "./Ticker.ts"
 import { Verdicts } from "./Verdicts.ts"
 
-export interface Parts extends Pick<Storage["Service"], "readEntries"> {
+export interface Dependencies extends Pick<Storage["Service"], "readEntries"> {
   readonly applier: Applier
   readonly trials: Trials | undefined
   /** The last entry of the log. */
@@ -22,7 +22,7 @@ export interface Parts extends Pick<Storage["Service"], "readEntries"> {
 
 /** Returns a function that applies the next entries. */
 export const make = (
-  { applier, last, readEntries, runsUndecided, trials }: Parts
+  { applier, last, readEntries, runsUndecided, trials }: Dependencies
 ): (entries: ReadonlyArray<Entry>) => Effect.Effect<void, StorageError> => {
   const verdicts = new Verdicts(trials)
   let ahead: ReadonlyArray<Entry> = []

@@ -25,7 +25,7 @@ const inside = <A>(collection: Effects.Collection<A>): Collection<A>["in"] => (t
 }
 
 export const make =
-  ({ follow, iterate }: Calls.Calls, parts: FastPaths.Parts): RaftCache["collection"] =>
+  ({ follow, iterate }: Calls.Calls, deps: FastPaths.Dependencies): RaftCache["collection"] =>
   <A>(schema: Schema<A>, options: CollectionOptions<A>): Collection<A> => {
     const converter = Collections.converterOf<A, Schema<A>>(
       StandardSchema.toStored,
@@ -36,32 +36,32 @@ export const make =
     const collection = Collections.fromConverter(converter)
     const calls = Collections.callsOf(converter)
     return {
-      get: FastPaths.read(parts, converter.valueLookup, Option.getOrUndefined),
-      getMany: FastPaths.read(parts, converter.valuesLookup, optionals),
+      get: FastPaths.read(deps, converter.valueLookup, Option.getOrUndefined),
+      getMany: FastPaths.read(deps, converter.valuesLookup, optionals),
       getAndTouch: (key, ttl = converter.ttl as never, options) =>
         call(
-          parts,
+          deps,
           () => ttl === undefined ? converter.valueLookup(key) : calls.getAndTouch(key, ttl),
           options,
           Forms.plain,
           Option.getOrUndefined
         ),
       set: (key, value, options) =>
-        call(parts, () => calls.set(key, value, Forms.own(options)), options),
+        call(deps, () => calls.set(key, value, Forms.own(options)), options),
       setIfAbsent: (key, value, options) =>
-        call(parts, () => calls.setIfAbsent(key, value, Forms.own(options)), options),
+        call(deps, () => calls.setIfAbsent(key, value, Forms.own(options)), options),
       setMany: (entries, options) =>
-        call(parts, () => calls.setMany(entries), options, Forms.setMany),
-      delete: (key, options) => call(parts, () => calls.delete(key), options, Forms.plain),
+        call(deps, () => calls.setMany(entries), options, Forms.setMany),
+      delete: (key, options) => call(deps, () => calls.delete(key), options, Forms.plain),
       modify: (key, change, options) =>
         call(
-          parts,
+          deps,
           () => Collections.modifyCall(converter, key, change),
           options,
           Forms.request,
           Option.getOrUndefined
         ),
-      getOrSet: FastPaths.getOrSet(parts, converter.getOrSetCall, collection.getOrSet),
+      getOrSet: FastPaths.getOrSet(deps, converter.getOrSetCall, collection.getOrSet),
       entries: (prefix, options) => iterate(collection.entries(prefix), options, Forms.read),
       changes: (options) => follow(collection.changes(Forms.own(options)), options),
       in: inside(collection)

@@ -21,18 +21,18 @@ import type { PendingCalls } from "./PendingCalls.ts"
 import type { ReadOptions } from "./Requests.ts"
 
 /** What the shortcuts of one cache need. `clock` is that of its effects. */
-export interface Parts extends Pick<Calls.Calls, "run" | "runUncounted"> {
+export interface Dependencies extends Pick<Calls.Calls, "run" | "runUncounted"> {
   readonly requests: Requests
   readonly pending: PendingCalls
   readonly clock: Clock.Clock
   readonly timer: CallTimer.Timer
 }
 
-export const partsOf = (
+export const depsOf = (
   context: Context.Context<Service>,
   { run, runUncounted }: Calls.Calls,
   pending: PendingCalls
-): Parts => ({
+): Dependencies => ({
   requests: Effect.runSyncWith(context)(ofService),
   clock: Context.get(context, Clock.Clock),
   timer: CallTimer.ofContext(context),
@@ -58,7 +58,7 @@ export const accepted = (
 
 /** Begins a request, and waits for its reply or its `timeout`. Rejects if the call is aborted. */
 const wait = (
-  { requests, timer }: Parts,
+  { requests, timer }: Dependencies,
   request: Call.Request<unknown, Calls.Failure>,
   { reads, signal, timeout }: ReadOptions
 ): Promise<Result.Result<unknown, Calls.Failure>> =>
@@ -86,13 +86,13 @@ const wait = (
  * the form that promises have.
  */
 export const call = async <A, B = A>(
-  parts: Parts,
+  deps: Dependencies,
   check: () => Call.OrEffect<A, Calls.Failure>,
   given: ReadOptions | undefined,
   form?: Forms.Form,
   convert = identity as (result: A) => B
 ): Promise<B> => {
-  const { pending, requests, run } = parts
+  const { pending, requests, run } = deps
   const checked = check()
   const options = accepted(given, form)
   if (options === undefined || Result.isFailure(checked) || !Call.isCall(checked.success)) {
@@ -106,7 +106,7 @@ export const call = async <A, B = A>(
   if (refusal !== undefined) return refusal
   pending.begin("plain")
   try {
-    const reply = Calls.orThrow(await wait(parts, request, options))
+    const reply = Calls.orThrow(await wait(deps, request, options))
     return convert(Calls.orThrow(finish(reply)))
   } finally {
     pending.end("plain")
@@ -116,18 +116,18 @@ export const call = async <A, B = A>(
 /** Like `call`, for a read. */
 export const read =
   <Keys, A, B>(
-    parts: Parts,
+    deps: Dependencies,
     lookupOf: (keys: Keys) => Call.Checked<A, Calls.Failure>,
     convert: (result: A) => B
   ) =>
   (keys: Keys, given?: ReadOptions): Promise<B> =>
-    call(parts, () => lookupOf(keys), given, Forms.read, convert)
+    call(deps, () => lookupOf(keys), given, Forms.read, convert)
 
 type Compute<A> = (signal: AbortSignal) => A | Promise<A>
 
 /** Makes a `getOrSet` that runs `effectOf` only if a direct read finds no fresh value. */
 export const getOrSet = <A, Options extends object | undefined>(
-  { pending, requests, runUncounted }: Parts,
+  { pending, requests, runUncounted }: Dependencies,
   callOf: (key: string, options: Options) => Result.Result<GetOrSet.Call<A>, unknown>,
   effectOf: (
     key: string,

@@ -39,7 +39,7 @@ export const subscribe = <A>(source: Source<A>, onGap: () => unknown): Subscribe
       return Stream.ensuring(messages, Scope.close(own, Exit.void))
     })
     // `onGap` follows the new subscription, so that no message is lost after it has begun.
-    const reopen = whenServed(FailFast.patient(requests)).pipe(
+    const reopen = whenServed(FailFast.withoutFailFast(requests)).pipe(
       Effect.andThen(open),
       Effect.tap(gap)
     )

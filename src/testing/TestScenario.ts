@@ -7,7 +7,7 @@ import type { Fault } from "../api/Faults.ts"
 import * as MemoryShares from "../base/MemoryShares.ts"
 import { defaults } from "../node/Timeouts.ts"
 import { nodeLimits } from "../raft/Limits.ts"
-import * as Dice from "../sim/engine/Dice.ts"
+import * as Rng from "../sim/engine/Rng.ts"
 import type { ClockConditions, NetworkConditions, Scenario } from "../sim/faults/Scenario.ts"
 
 export interface Options {
@@ -67,7 +67,7 @@ export const make = ({ faults, nodes, seed }: Options): Scenario => {
     operations: [],
     safetyMicros: 0
   }
-  const { clocks, disk, network } = disturb(Dice.make(seed, "conditions of a test"), calm)
+  const { clocks, disk, network } = disturb(Rng.make(seed, "conditions of a test"), calm)
   return {
     ...calm,
     ...(faults.includes("messages") && { network }),
@@ -76,17 +76,17 @@ export const make = ({ faults, nodes, seed }: Options): Scenario => {
   }
 }
 
-const disturb = (dice: Dice.Dice, calm: Scenario): Scenario => ({
+const disturb = (rng: Rng.Rng, calm: Scenario): Scenario => ({
   ...calm,
   network: {
     ...calm.network,
-    dropPerMille: dice.below(20),
-    duplicatePerMille: dice.below(20),
-    reorderPerMille: dice.below(50)
+    dropPerMille: rng.below(20),
+    duplicatePerMille: rng.below(20),
+    reorderPerMille: rng.below(50)
   },
-  disk: { ...calm.disk, stallPerMille: dice.below(5) },
+  disk: { ...calm.disk, stallPerMille: rng.below(5) },
   clocks: Array.from({ length: calm.nodes }, () => ({
-    skewMillis: dice.between(-SKEW_MILLIS, SKEW_MILLIS),
-    driftPartsPerMillion: dice.between(-DRIFT_PARTS_PER_MILLION, DRIFT_PARTS_PER_MILLION)
+    skewMillis: rng.between(-SKEW_MILLIS, SKEW_MILLIS),
+    driftPartsPerMillion: rng.between(-DRIFT_PARTS_PER_MILLION, DRIFT_PARTS_PER_MILLION)
   }))
 })

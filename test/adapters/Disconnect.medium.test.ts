@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process"
 import { promisify } from "node:util"
 import { expect, it } from "vitest"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 import { freePorts } from "../process/Cluster.ts"
 
 /** `idle` waits without holding the process. If nothing else does, the process exits with 13. */

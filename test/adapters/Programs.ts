@@ -79,7 +79,7 @@ export const marks = async (Made: typeof Store, cluster: Cluster): Promise<numbe
       if (ticket === undefined) return
     }
     const computed = {
-      beganMillis: store.births.now(),
+      beganMillis: store.startTimes.now(),
       about: { version },
       tags: [tag],
       fields: null
@@ -93,8 +93,8 @@ export const marks = async (Made: typeof Store, cluster: Cluster): Promise<numbe
 }
 
 /**
- * Each acknowledged change of a field stays, a session that was destroyed stays away, and calls that
- * are not awaited keep their order. Returns the number of changes.
+ * Each acknowledged change of a field stays, a session that was destroyed stays away, and calls
+ * that are not awaited keep their order. Returns the number of changes.
  */
 export const sessions = async (Made: typeof SessionStore, cluster: Cluster): Promise<number> => {
   const open = async () => new Made(await connect({ at: cluster.url, wait: false, near: {} }))

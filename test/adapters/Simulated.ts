@@ -78,8 +78,8 @@ export const findPlantedBugs = (seeds: number): void => {
     [
       "a value counts from its end",
       "next/Store.ts",
-      "births.of(beganMillis,",
-      "births.of(Infinity,"
+      "startTimes.of(beganMillis,",
+      "startTimes.of(Infinity,"
     ],
     [
       "a shard that is made anew has no floor",

@@ -17,7 +17,7 @@ const HEARTBEAT_MILLIS = 50
 
 const WRITE_EVERY_MILLIS = 5
 const BEFORE_MILLIS = 1_000
-const PATIENCE_MILLIS = 30_000
+const TIMEOUT_MILLIS = 30_000
 
 const VALUE = "v".repeat(256)
 
@@ -26,7 +26,7 @@ const timeToWrite = async (write, kill) => {
   let killedAt = Infinity
   let ticking
   const succeeded = new Promise((resolve, reject) => {
-    setTimeout(reject, PATIENCE_MILLIS, new Error("no write succeeded after the kill")).unref()
+    setTimeout(reject, TIMEOUT_MILLIS, new Error("no write succeeded after the kill")).unref()
     ticking = setInterval(async () => {
       const sentAt = performance.now()
       const isDone = await write().catch(() => false)

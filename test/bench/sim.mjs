@@ -11,7 +11,7 @@ import * as Segment from "../../src/node/log/Segment.ts"
 import * as SnapshotFiles from "../../src/node/log/SnapshotFiles.ts"
 import { State } from "../../src/raft/index.ts"
 import { application } from "../../src/sim/cache/CacheApplication.ts"
-import * as Dice from "../../src/sim/engine/Dice.ts"
+import * as Rng from "../../src/sim/engine/Rng.ts"
 import * as Swarm from "../../src/sim/faults/Swarm.ts"
 import * as Simulation from "../../src/sim/Simulation.ts"
 import * as CoreOnly from "./CoreOnly.mjs"
@@ -30,13 +30,13 @@ const median = (numbers) => [...numbers].sort((one, other) => one - other)[numbe
 
 /** `perSecond` requests during the whole time, from clients that take turns. */
 const requests = (perSecond, seconds, clients, nodes) => {
-  const dice = Dice.make(1, "requests")
+  const rng = Rng.make(1, "requests")
   return Array.from({ length: perSecond * seconds }, (_, at) => ({
     id: at + 1,
     client: 1 + (at % clients),
     atMicros: SECOND_MICROS + Math.floor((at * SECOND_MICROS) / perSecond),
     node: at % nodes,
-    request: application.request(at + 1, dice.below),
+    request: application.request(at + 1, rng.below),
     patienceMicros: undefined
   }))
 }

@@ -21,8 +21,8 @@ import * as Key from "../../src/contract/Key.ts"
 import { layerConfig } from "../../src/effect/RaftCache.ts"
 import * as NodeOptions from "../../src/live/NodeOptions.ts"
 import * as RedisServer from "../../src/redis/server/Server.ts"
-import { PATIENT } from "../Patient.ts"
 import * as Cluster from "../process/Cluster.ts"
+import { GENEROUS_TIMEOUTS } from "../Timeouts.ts"
 
 layer(RaftCache.layerMemory, { excludeTestServices: true })("the cache in memory", (it) => {
   it.effect("returns values as text, and as bytes with their revision", () =>
@@ -262,7 +262,7 @@ describe("an application with a memory limit", () => {
       const peers = `n1=127.0.0.1:${port}`
       const data = join(yield* folder, "n1")
       const built = yield* Layer.build(
-        RaftCache.layer({ ...PATIENT, id: "n1", peers, data, maxMemoryBytes: 50 })
+        RaftCache.layer({ ...GENEROUS_TIMEOUTS, id: "n1", peers, data, maxMemoryBytes: 50 })
       )
       const cache = Context.get(built, RaftCache.RaftCache)
       yield* cache.set("first", "is taken")
@@ -285,7 +285,9 @@ describe("three applications with a cache", () => {
           peers,
           ({ id }) =>
             RedisServer.layer({ host: "127.0.0.1", port: 0 }).pipe(
-              Layer.provideMerge(RaftCache.layer({ ...PATIENT, id, peers, data: join(data, id) })),
+              Layer.provideMerge(
+                RaftCache.layer({ ...GENEROUS_TIMEOUTS, id, peers, data: join(data, id) })
+              ),
               Layer.build
             ),
           { concurrency: "unbounded" }

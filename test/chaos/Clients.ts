@@ -23,7 +23,7 @@ const COUNTER_KEYS = 2
 const LISTS = ["l0", "l1"]
 
 /** Less than the request timeout of the nodes, so that some clients time out. */
-const PATIENCE_MILLIS = 2_500
+const TIMEOUT_MILLIS = 2_500
 
 /** Delay after a refusal. */
 const BACKOFF_MILLIS = 20
@@ -184,8 +184,8 @@ const keys = [
 
 /** Undefined if there is no reply in time. */
 const inTime = async (reply: Promise<Reply>): Promise<Reply | undefined> => {
-  const patience = new AbortController()
-  const late = setTimeout(PATIENCE_MILLIS, undefined, { signal: patience.signal })
+  const timer = new AbortController()
+  const late = setTimeout(TIMEOUT_MILLIS, undefined, { signal: timer.signal })
   late.catch(() => undefined)
   try {
     return await Promise.race([reply, late])
@@ -193,6 +193,6 @@ const inTime = async (reply: Promise<Reply>): Promise<Reply | undefined> => {
     return undefined
   } finally {
     reply.catch(() => undefined)
-    patience.abort()
+    timer.abort()
   }
 }

@@ -10,7 +10,7 @@ import * as Permissions from "../../src/kv/acl/Permissions.ts"
 import * as Machine from "../../src/kv/Machine.ts"
 import type { Node } from "../../src/node/Node.ts"
 import type { Hold } from "../../src/node/requests/Holds.ts"
-import type { Parts } from "../../src/node/requests/Writes.ts"
+import type { Dependencies } from "../../src/node/requests/Writes.ts"
 import { Writes } from "../../src/node/requests/Writes.ts"
 import { NEWEST } from "../../src/raft/FeatureLevel.ts"
 import { call, keyOf } from "../live/RawLink.ts"
@@ -52,9 +52,9 @@ class Linked extends Stage {
   readonly #due: Array<() => void> = []
   readonly #node: Node["Service"]
 
-  constructor(parts?: Parts) {
+  constructor(deps?: Dependencies) {
     super()
-    const queue = this.queue = new Writes({ client: "00112233445566aa", epoch: 3 }, parts)
+    const queue = this.queue = new Writes({ client: "00112233445566aa", epoch: 3 }, deps)
     const deadline = () => this.#ticks + TIMEOUT_TICKS
     const { features, status } = new FakeNode()
     this.#node = fakeNode({
@@ -311,8 +311,8 @@ describe("chance", () => {
 })
 
 describe("a held write of connect", () => {
-  const stalled = (parts?: Parts): Linked =>
-    Object.assign(new Linked(parts), { isStalled: true, isConfirming: false })
+  const stalled = (deps?: Dependencies): Linked =>
+    Object.assign(new Linked(deps), { isStalled: true, isConfirming: false })
 
   it("is refused at its deadline, and then never enters the log", () => {
     const stage = stalled().send(TAKE)

@@ -6,8 +6,8 @@ import { join } from "node:path"
 import { RaftCache, StateMachine } from "../../src/index.ts"
 import { json, openMemory } from "../../src/promise/index.ts"
 import { temporaryFolder } from "../live/TemporaryFolder.ts"
-import { PATIENT } from "../Patient.ts"
 import { freePorts } from "../process/Cluster.ts"
+import { GENEROUS_TIMEOUTS } from "../Timeouts.ts"
 import { recipeOf } from "./Upgrades.ts"
 
 type Any = Schema.Codec<unknown, unknown>
@@ -139,7 +139,9 @@ describe("a state machine", () => {
       const ports = yield* Effect.promise(() => freePorts(2))
       const peers = ports.map((port, at) => `n${at + 1}=127.0.0.1:${port}`)
       const layerOf = (machine: typeof Old, id: string) =>
-        Layer.build(StateMachine.layer(machine, { ...PATIENT, id, peers, data: join(folder, id) }))
+        Layer.build(
+          StateMachine.layer(machine, { ...GENEROUS_TIMEOUTS, id, peers, data: join(folder, id) })
+        )
       const [old, plain] = yield* Effect.all([layerOf(Old, "n1"), layerOf(Plain, "n2")], {
         concurrency: 2
       })

@@ -5,11 +5,11 @@
 import { Effect, Exit, Layer, ManagedRuntime, Scope } from "effect"
 import { Redis } from "effect/persistence/Redis"
 import { afterEach, expect, it, onTestFinished, vi } from "vitest"
-import { Audience } from "../../src/access/replica/Audience.ts"
+import { Subscribers } from "../../src/access/replica/Subscribers.ts"
 import { LeaseKeeper } from "../../src/cache/locks/LeaseKeeper.ts"
 import { layerRedis, Lease, Messages, RaftCache } from "../../src/index.ts"
 import { Leases } from "../../src/kv/leases/Leases.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 import { turn } from "../Turn.ts"
 
 type Work = () => Promise<string>
@@ -182,7 +182,7 @@ it.for(Object.entries(subscribers))(
   "%s leaves no subscription if it is interrupted",
   async ([, subscribe]) => {
     const run = await start()
-    const listen = vi.spyOn(Audience.prototype, "listen")
+    const listen = vi.spyOn(Subscribers.prototype, "listen")
     const interruption = new AbortController()
     const interrupted = run(subscribe("abandoned"), interruption.signal)
     interruption.abort()

@@ -3,7 +3,7 @@ import { Effect, ManagedRuntime, Schema, Stream } from "effect"
 import { describe, expect, it, onTestFinished } from "vitest"
 import * as Api from "../../src/index.ts"
 import { connect, json } from "../../src/promise/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 /** Only a program without types can make most of these mistakes. */
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -103,8 +103,8 @@ const CALLS = [
 describe.each([
   ["promises", withPromises],
   ["Effect", withEffect]
-])("with %s", (entrance, start) => {
-  const hasPromises = entrance === "promises"
+])("with %s", (entryPoint, start) => {
+  const hasPromises = entryPoint === "promises"
 
   /** Returns a function that runs a line of a program. */
   const program = async () => {

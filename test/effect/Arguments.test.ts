@@ -1,4 +1,4 @@
-/** Mistakes that only Effect allows. test/entrances/Calls.ts has those of all APIs. */
+/** Mistakes that only Effect allows. test/entrypoints/Calls.ts has those of all APIs. */
 import { Cause, Duration, Effect, Exit, Option, Schema } from "effect"
 import { assert, it } from "vitest"
 import { RaftCache } from "../../src/index.ts"

@@ -8,7 +8,7 @@ import { compileFunction } from "node:vm"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 import { RaftCache } from "../../src/index.ts"
 import { connect, openMemory } from "../../src/promise/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 interface Get {
   readonly prefix: string

@@ -1,9 +1,9 @@
 import { Clock, Effect, Layer } from "effect"
 import { it } from "vitest"
 import { RaftCache } from "../../src/index.ts"
-import * as Calls from "../entrances/Calls.ts"
-import { connects, serve } from "../entrances/Connected.ts"
-import { withEntrance } from "./Entrance.ts"
+import * as Calls from "../entrypoints/Calls.ts"
+import { connects, serve } from "../entrypoints/Connected.ts"
+import { withEntryPoint } from "./EntryPoint.ts"
 
 const layerClient = Layer.unwrap(Clock.clockWith((clock) =>
   Effect.map(
@@ -12,5 +12,5 @@ const layerClient = Layer.unwrap(Clock.clockWith((clock) =>
   )
 ))
 
-it("the entrance for Effect 4 returns what all entrances return", () =>
-  withEntrance(Calls.check, connects() ? layerClient : RaftCache.layerMemory))
+it("the entry point for Effect 4 returns what all entry points return", () =>
+  withEntryPoint(Calls.check, connects() ? layerClient : RaftCache.layerMemory))

@@ -1,7 +1,7 @@
 import { Effect, ManagedRuntime, Result } from "effect"
 import { it } from "vitest"
 import { Lease, RaftCache } from "../../src/index.ts"
-import { check } from "../entrances/Contexts.ts"
+import { check } from "../entrypoints/Contexts.ts"
 
 it("the functions of a fiber run in its context", async () => {
   const runtime = ManagedRuntime.make(RaftCache.layerMemory)

@@ -1,8 +1,8 @@
 import { Cause, Deferred, Effect, Exit, Fiber, Layer, Logger, Scope, Stream } from "effect"
 import { assert, it } from "vitest"
 import { Keys, Lease, Messages, RaftCache } from "../../src/index.ts"
-import type { Work } from "../entrances/Lifetimes.ts"
-import { specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.ts"
+import type { Work } from "../entrypoints/Lifetimes.ts"
+import { specify, TTL_MILLIS as ttl } from "../entrypoints/Lifetimes.ts"
 
 /** An interruption tells the work to end, and waits for it. */
 const effectOf = (work: Work) =>

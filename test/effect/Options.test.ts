@@ -4,7 +4,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { assert, it, onTestFinished } from "vitest"
 import { RaftCache, RedisServer } from "../../src/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 import { freePorts } from "../process/Cluster.ts"
 
 it.each<readonly [object, string]>([

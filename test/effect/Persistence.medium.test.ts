@@ -6,7 +6,7 @@ import { Redis, script } from "effect/persistence/Redis"
 import { TestClock } from "effect/testing"
 import { describe, expect, it, vi } from "vitest"
 import { layerKeyValueStore, layerRedis, RaftCache } from "../../src/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 type Services = Redis | KeyValueStore | RaftCache.RaftCache | Scope.Scope
 

@@ -4,9 +4,9 @@ import { RaftCache } from "../../src/index.ts"
 import {
   millisOf,
   OPTIONS,
-  PATIENCE_MILLIS,
   sleep,
   slowDown,
+  TIMEOUT_MILLIS,
   withSlowWrites
 } from "../promise/SlowWrites.ts"
 
@@ -20,7 +20,7 @@ it("a repeated miss of cached waits a second for a slow cluster", () =>
     const others = setInterval(() => void run(Date.now()).catch(() => {}), 200)
     await slowDown(delay, 2_000)
     await run(1).then(() => sleep(6_000))
-    expect(await millisOf(run(1))).toBeLessThan(PATIENCE_MILLIS)
+    expect(await millisOf(run(1))).toBeLessThan(TIMEOUT_MILLIS)
     clearInterval(others)
     await runtime.dispose()
   }))

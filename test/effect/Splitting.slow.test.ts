@@ -3,7 +3,7 @@ import { Effect, Layer } from "effect"
 import { BackingPersistence, layerBackingRedis } from "effect/persistence/Persistence"
 import { expect, it } from "vitest"
 import { layerRedis, RaftCache } from "../../src/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 const [KEYS, KEY_BYTES] = [3_500, 10_000]
 

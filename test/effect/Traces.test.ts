@@ -8,7 +8,7 @@ import { describe, expect, it, onTestFinished } from "vitest"
 
 import { Lease, RaftCache } from "../../src/index.ts"
 import { connect, openMemory } from "../../src/promise/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 interface Request {
   readonly command: string

@@ -11,7 +11,7 @@ import { eventually } from "../process/Eventually.ts"
 import { Program } from "../process/Program.ts"
 
 /** Emulation is some tens of times slower than the machine, which may be busy. */
-const PATIENCE_SECONDS = 600
+const TIMEOUT_SECONDS = 600
 
 /** qcow2 loses what the guest has not flushed, as the cache of a real disk does. */
 const DISKS = ["b.qcow2", "c.qcow2"]
@@ -74,7 +74,7 @@ export class Guest {
   until(command: string): Promise<string> {
     return this.run(
       `until said=$({ ${command}; } 2>&1); do`,
-      `  if ((SECONDS > ${PATIENCE_SECONDS})); then echo "$said"; exit 1; fi; sleep 3`,
+      `  if ((SECONDS > ${TIMEOUT_SECONDS})); then echo "$said"; exit 1; fi; sleep 3`,
       `done; echo "$said"`
     )
   }
@@ -88,7 +88,7 @@ export class Guest {
   /** Waits for something that shows outside the guest. */
   async awaits(isDone: () => boolean): Promise<void> {
     const details = () => [this.#qemu!.output]
-    await eventually(async () => isDone() || undefined, details, PATIENCE_SECONDS * 1000)
+    await eventually(async () => isDone() || undefined, details, TIMEOUT_SECONDS * 1000)
   }
 
   async cutPower(): Promise<void> {

@@ -83,7 +83,7 @@ describe("a file that another program has open", () => {
       const disk = yield* diskWithFile
       const pauses = refuse("rename", "EPERM", Infinity)
       const error = yield* Effect.flip(disk.rename("old", "new"))
-      expect(pauses.reduce((sum, millis) => sum + millis, 0)).toBe(BusyFile.PATIENCE_MILLIS)
+      expect(pauses.reduce((sum, millis) => sum + millis, 0)).toBe(BusyFile.TIMEOUT_MILLIS)
       expect(StorageFailure.fromDisk("data")(error).message).toMatch(/EPERM.* virus scans/)
     }))
 })

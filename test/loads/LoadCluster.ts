@@ -19,7 +19,7 @@ import { ClientHost } from "../../src/sim/clients/ClientHost.ts"
 import { SimClientNetwork } from "../../src/sim/clients/SimClientNetwork.ts"
 import * as OutcomeHash from "../../src/sim/cluster/OutcomeHash.ts"
 import * as Chooser from "../../src/sim/engine/Chooser.ts"
-import * as Dice from "../../src/sim/engine/Dice.ts"
+import * as Rng from "../../src/sim/engine/Rng.ts"
 import { NO_NODE } from "../../src/sim/engine/Timeline.ts"
 import { World } from "../../src/sim/engine/World.ts"
 import { nodeId } from "../../src/sim/faults/Scenario.ts"
@@ -59,7 +59,7 @@ export class LoadCluster {
   readonly members
   readonly #world: World
   readonly #network: SimNetwork
-  readonly #dice: Dice.Dice
+  readonly #rng: Rng.Rng
   readonly #machines: Array<ClientHost> = []
   #unfinished = 0
   #failure: string | undefined
@@ -79,7 +79,7 @@ export class LoadCluster {
       mixBytes(bytes.subarray(0, HASHED_BYTES))
     }
     this.#network = new SimNetwork(this.#world, () => {})
-    this.#dice = Dice.make(seed, "load")
+    this.#rng = Rng.make(seed, "load")
     const started = range(nodes).map((number) => this.#startNode(number, options))
     Scenarios.advanceTo(this.#world, 1e6 * START_SECONDS)
     const rank = ({ node }: typeof started[0]) => node.state().role === "Leader" ? 0 : 1
@@ -104,7 +104,7 @@ export class LoadCluster {
   }
 
   random(): number {
-    return this.#dice.below(1e6) / 1e6
+    return this.#rng.below(1e6) / 1e6
   }
 
   later(seconds: number, call: () => void): void {
@@ -146,7 +146,7 @@ export class LoadCluster {
     const { listener, process } = this.members[nth]!
     const socket = new SimSocket({
       world: this.#world,
-      dice: undefined,
+      rng: undefined,
       scheduler: process!.scheduler,
       delayMicros: () => REDIS_DELAY_MICROS,
       received: (text) => (this.#world.recorder.mixValue(text), received(text)),
@@ -189,7 +189,7 @@ export class LoadCluster {
     const listener = new SimListener()
     const ports = services.pipe(
       Context.add(Endpoints, alone()),
-      Context.add(EventLoop, SimEventLoop.make(this.#world, machine as never, this.#dice)),
+      Context.add(EventLoop, SimEventLoop.make(this.#world, machine as never, this.#rng)),
       Context.add(Listener, listener)
     )
     this.#runOn(machine, Effect.provide(Serving.make(RedisClients.OPTIONS), ports))

@@ -4,8 +4,8 @@ import { TestClock } from "effect/testing"
 import { join } from "node:path"
 import * as StateMachine from "../../src/effect/StateMachine.ts"
 import { temporaryFolder } from "../live/TemporaryFolder.ts"
-import { PATIENT } from "../Patient.ts"
 import { freePorts } from "../process/Cluster.ts"
+import { GENEROUS_TIMEOUTS } from "../Timeouts.ts"
 
 const Add = Schema.Struct({ add: Schema.Int })
 
@@ -100,7 +100,7 @@ describe("a state machine of an application", () => {
         peers,
         ({ id }) =>
           Layer.build(
-            StateMachine.layer(Counter, { ...PATIENT, id, peers, data: join(folder, id) })
+            StateMachine.layer(Counter, { ...GENEROUS_TIMEOUTS, id, peers, data: join(folder, id) })
           ),
         { concurrency: 3 }
       )

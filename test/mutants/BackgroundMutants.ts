@@ -52,7 +52,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "close waits for a refresh that queues behind another process meanwhile",
     source: "raftcache 1b1a4129",
     file: "cache/cached/loader/Flights.ts",
-    find: "if (this.#cluster.refreshes.isClosing) this.#reviewLater(flight.line)",
+    find: "if (this.#cluster.refreshes.isClosing) this.#reviewLater(flight.queue)",
     replace: "",
     test: {
       file: "promise/Refreshes.medium.test.ts",

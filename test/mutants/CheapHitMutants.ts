@@ -40,17 +40,17 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "CH04",
     title: "A slow read delays the save of its session",
     source: "analysis",
-    file: "adapters/session/Line.ts",
+    file: "adapters/session/SessionQueue.ts",
     find: "if (isBlind) await Promise.all",
     replace: "await Promise.all",
     test: ofSessions("a slow read neither delays the save of its session, nor sees it")
   },
   {
     id: "CH05",
-    title: "A store forgets the calls in flight when it renews its table of lines",
+    title: "A store forgets the calls in flight when it renews its table of queues",
     source: "analysis",
     file: "adapters/session/index.ts",
-    find: "new Map(this.#lines)",
+    find: "new Map(this.#queues)",
     replace: "new Map()",
     test: ofSessions("a slow read does not see a later destroy")
   },

@@ -106,7 +106,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     id: "RY01",
     title: "A node waits for a dead voter before it is ready",
     source: "analysis",
-    file: "node/checks/Checkups.ts",
+    file: "node/checks/PeerChecks.ts",
     find: "reached.includes(id) && ",
     replace: ""
   }

@@ -45,7 +45,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "Data postpones a step-down without a bound",
     source: "analysis",
     file: "raft/reads/HeartbeatRounds.ts",
-    find: "oldestAt + PATIENCE_TIMEOUTS * electionTimeoutTicks",
+    find: "oldestAt + MAX_WAIT_TIMEOUTS * electionTimeoutTicks",
     replace: "Infinity",
     test: inCore("stays for 30 election timeouts while it gets data")
   },
@@ -186,7 +186,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/election/LeadershipTransfer.ts",
     find: "? LAGGING_TIMEOUTS",
-    replace: "? PATIENCE_TIMEOUTS",
+    replace: "? MAX_WAIT_TIMEOUTS",
     test: inCore("ends after 100 ticks if the target is behind the majority")
   },
   {

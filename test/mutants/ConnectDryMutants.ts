@@ -47,7 +47,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "HC10",
     "A client that only polls lets its row expire",
-    ["connect/client/Session.ts", "< this.#parts.idleMillis / 2", "< Infinity"],
+    ["connect/client/Session.ts", "< this.#deps.idleMillis / 2", "< Infinity"],
     "is logged now and then, so that a client which only polls keeps its row"
   ),
   own(

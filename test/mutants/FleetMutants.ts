@@ -60,7 +60,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E08",
     "A client waits for ever for a node that is silent",
     "connect/client/Connection.ts",
-    "lasted.silent >= patienceMillis || lasted.stalled >= 2 * patienceMillis",
+    "lasted.silent >= silenceLimitMillis || lasted.stalled >= 2 * silenceLimitMillis",
     "false"
   ),
   own(
@@ -75,7 +75,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "A near cache counts the age of a proof from its arrival",
     "connect/client/NearCache.ts",
     "this.#proof = { ...sent, nodeMillis }",
-    "this.#proof = { millis: this.#parts.nowMillis(), wallMillis: this.#parts.wallMillis(), nodeMillis }"
+    "this.#proof = { millis: this.#deps.nowMillis(), wallMillis: this.#deps.wallMillis(), nodeMillis }"
   ),
   own(
     "E11",
@@ -165,8 +165,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E38",
     "The callers that a load cannot serve get no other",
     "cache/cached/loader/Flights.ts",
-    "    this.#provideAll(line)\n    this.#review([line])\n",
-    "    this.#review([line])\n"
+    "    this.#provideAll(queue)\n    this.#review([queue])\n",
+    "    this.#review([queue])\n"
   ),
   own(
     "E39",
@@ -199,7 +199,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "E44",
     "A refresh takes the result of a load that began before it",
-    "cache/cached/loader/Lines.ts",
+    "cache/cached/loader/CallerQueues.ts",
     "caller.call.isRefresh ? isRefreshed(caller, flight) : caller.arrival <= arrival",
     "caller.arrival <= arrival"
   ),

@@ -31,7 +31,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A follower that is far behind takes all appends",
     source: "analysis",
     file: "node/Loop.ts",
-    find: "!this.#parts.applying.isOverwhelmed(this.#state)",
+    find: "!this.#deps.applying.isOverwhelmed(this.#state)",
     replace: "true"
   },
   {

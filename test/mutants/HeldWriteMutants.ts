@@ -22,13 +22,13 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "HW03",
     "A held write is passed by a later write of its connection",
-    "if (line.held > 0 || (oldest",
+    "if (counts.held > 0 || (oldest",
     "if ((oldest"
   ),
   own(
     "HW04",
     "A write is held behind a logged write of its connection",
-    "if (line.logged > 0 || this.#followed",
+    "if (counts.logged > 0 || this.#followed",
     "if (this.#followed"
   ),
   own(
@@ -46,7 +46,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   own(
     "HW12",
     "The held writes of a closed connection stay held",
-    "if (this.#line.held > 0) writes.logAll()",
+    "if (this.#counts.held > 0) writes.logAll()",
     "",
     CONNECTION
   )

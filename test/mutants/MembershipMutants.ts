@@ -103,10 +103,10 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "openraft 56486a60",
     file: "raft/membership/Followers.ts",
     find: `  follow(next, members)
-  next.parting`,
+  next.removedPeers`,
     replace: `  next.progress = {}
   follow(next, members)
-  next.parting`
+  next.removedPeers`
   },
   {
     id: "M11",

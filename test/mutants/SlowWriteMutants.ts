@@ -7,7 +7,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A repeated miss with a signal waits for its slow claim",
     source: "raftcache 1b1a4129",
     file: "cache/cached/loader/Flights.ts",
-    find: "!isHurried && ",
+    find: "!isAbortable && ",
     replace: "",
     test: {
       file: "promise/SlowCluster.medium.test.ts",

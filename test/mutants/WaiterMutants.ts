@@ -45,8 +45,8 @@ export const mutants: ReadonlyArray<Mutant> = [
   ),
   own(
     "W06",
-    "A waiter that has ended stays in its lines",
-    "    this.#lines.leave(waiter, placeOf(waiter))\n",
+    "A waiter that has ended stays in its queues",
+    "    this.#queues.leave(waiter, placeOf(waiter))\n",
     ""
   ),
   own(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, References } from "effect"
-import type { Parts } from "../../src/node/ApplySteps.ts"
+import type { Dependencies } from "../../src/node/ApplySteps.ts"
 import { ApplySteps, WORK_BYTES_PER_MICRO } from "../../src/node/ApplySteps.ts"
 import type { Event } from "../../src/raft/Event.ts"
 import type { State } from "../../src/raft/State.ts"
@@ -12,7 +12,7 @@ import * as TestCluster from "./TestCluster.ts"
 import { elapse } from "./TestCluster.ts"
 
 /** After the first of the two steps of entry 1. */
-const begun = (trial?: { index: 1; isDecided: boolean }, changes: Partial<Parts> = {}) => {
+const begun = (trial?: { index: 1; isDecided: boolean }, changes: Partial<Dependencies> = {}) => {
   const reads = {
     areHeld: false,
     hold: () => void (reads.areHeld = true),

@@ -13,7 +13,7 @@ import * as States from "../../src/raft/State.ts"
 import type { MembershipRequest } from "../../src/wire/MembershipMessage.ts"
 import type { OperatorMessage } from "../../src/wire/PeerMessage.ts"
 
-const PATIENCE = 10
+const TIME_LIMIT = 10
 const DEADLINE = 100
 
 const three = Configurations.bootstrap(["n1", "n2", "n3"], { n1: "a:1", n2: "a:2", n3: "a:3" })
@@ -47,7 +47,7 @@ class Bench {
   readonly sent: Array<readonly [to: string, message: OperatorMessage]> = []
   readonly run: Array<Event> = []
   readonly told: Array<MembershipOutcome> = []
-  readonly self = new Memberships(PATIENCE)
+  readonly self = new Memberships(TIME_LIMIT)
   #nextRef = 100
   readonly core: CorePort = {
     step: (event) => void this.run.push(event),
@@ -115,10 +115,10 @@ describe("a membership change requested from a follower", () => {
     const again = asked({ isRepeated: true })
     const bench = new Bench().adds().turn(follower)
     bench.takeSent()
-    assert.deepStrictEqual(bench.turn(follower, PATIENCE - 1).takeSent(), [])
-    assert.deepStrictEqual(bench.turn(follower, PATIENCE).takeSent(), [["n2", again]])
+    assert.deepStrictEqual(bench.turn(follower, TIME_LIMIT - 1).takeSent(), [])
+    assert.deepStrictEqual(bench.turn(follower, TIME_LIMIT).takeSent(), [["n2", again]])
     const next = { ...follower, leader: "n3" }
-    assert.deepStrictEqual(bench.turn(next, PATIENCE + 1).takeSent(), [["n3", again]])
+    assert.deepStrictEqual(bench.turn(next, TIME_LIMIT + 1).takeSent(), [["n3", again]])
   })
 
   it("is sent again as a first request if the node it was sent to was not the leader", () => {
@@ -141,7 +141,7 @@ describe("a membership change requested from a follower", () => {
   })
 
   it("has an unknown outcome if it was repeated and the configuration has changed", () => {
-    const bench = new Bench().adds().turn(follower).turn(follower, PATIENCE)
+    const bench = new Bench().adds().turn(follower).turn(follower, TIME_LIMIT)
     bench.self.answered(1, { _tag: "MembershipRefused", why: "NotExpected", index: 9 }, 12)
     assert.deepStrictEqual(bench.told, [{ _tag: "UnknownOutcome" }])
   })
@@ -154,7 +154,7 @@ describe("a membership change requested from a follower", () => {
     const first = new Bench().adds().turn(follower)
     first.self.answered(1, underWay, 3)
     assert.deepStrictEqual(first.told, [{ _tag: "ChangeRefused", why: "UnderWay" }])
-    const again = new Bench().adds().turn(follower).turn(follower, PATIENCE)
+    const again = new Bench().adds().turn(follower).turn(follower, TIME_LIMIT)
     again.self.answered(1, underWay, 12)
     assert.deepStrictEqual(again.told, [])
   })
@@ -237,10 +237,10 @@ describe("a leader that receives a membership change", () => {
     assert.deepStrictEqual(bench.run, [
       { _tag: "ChangeMembership", ref: 100, add: [], remove: ["n3"], expected: 0 }
     ])
-    bench.turn(leader, PATIENCE)
+    bench.turn(leader, TIME_LIMIT)
     assert.strictEqual(bench.run.length, 1)
     bench.self.decided(100, { _tag: "Unknown" }, follower, bench.core)
-    assert.deepStrictEqual(bench.turn(follower, PATIENCE + 1).takeSent(), [
+    assert.deepStrictEqual(bench.turn(follower, TIME_LIMIT + 1).takeSent(), [
       ["n2", asked({ add: [], remove: ["n3"], isRepeated: true })]
     ])
   })

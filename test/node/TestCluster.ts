@@ -33,14 +33,14 @@ import { turn } from "../Turn.ts"
 
 const STEP_MILLIS = 50
 /** Longer than all timeouts. */
-const PATIENCE_STEPS = 400
+const MAX_STEPS = 400
 
 /** Runs `effect` and advances the clock until it is done. */
 export const elapse = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.gen(function*() {
     yield* Effect.promise(turn)
     const fiber = yield* Effect.forkChild(effect)
-    for (let step = 0; step < PATIENCE_STEPS; step++) {
+    for (let step = 0; step < MAX_STEPS; step++) {
       if (fiber.pollUnsafe() !== undefined) break
       yield* TestClock.adjust(STEP_MILLIS)
     }

@@ -13,7 +13,7 @@ afterEach(cleanUp)
 const INNER_HOST = process.platform === "darwin" ? "127.0.0.1" : "127.0.0.2"
 
 /** On a busy machine, a shorter timeout would start an election in the middle of a write. */
-const PATIENT = ["--election-timeout", "3000"]
+const GENEROUS_TIMEOUTS = ["--election-timeout", "3000"]
 
 describe("a node behind address translation", () => {
   it("listens on the address of --bind, and is a member with the address of --peers", async () => {
@@ -23,7 +23,7 @@ describe("a node behind address translation", () => {
     const folder = temporaryFolder()
     const nodes = ids.map((id, at) => {
       const bind = ["--peers", peers, "--bind", `${INNER_HOST}:${ports[6 + at]}`]
-      return new Node(id, ports[3 + at]!, join(folder, id), [...bind, ...PATIENT])
+      return new Node(id, ports[3 + at]!, join(folder, id), [...bind, ...GENEROUS_TIMEOUTS])
     })
     await Promise.all(
       ids.map((_, at) => relay(ports[at]!, { host: INNER_HOST, port: ports[6 + at]! }))

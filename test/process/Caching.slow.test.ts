@@ -5,7 +5,7 @@ import { cleanUp, Cluster } from "./Cluster.ts"
 
 afterEach(cleanUp)
 
-const PATIENT = { timeout: 30_000, interval: 20 }
+const GENEROUS_TIMEOUTS = { timeout: 30_000, interval: 20 }
 
 it("every node counts the reads at a follower and in a near cache", async () => {
   const cluster = await Cluster.make({ flags: ["--max-memory-policy", "allkeys-lfu"] })
@@ -22,7 +22,7 @@ it("every node counts the reads at a follower and in a near cache", async () => 
       for (const key of ["plain", "near"]) {
         expect(await client.send("OBJECT", "FREQ", key)).toBeGreaterThan(8)
       }
-    }, PATIENT)
+    }, GENEROUS_TIMEOUTS)
     expect(await client.send("OBJECT", "FREQ", "cold")).toBeLessThanOrEqual(5)
   }
 })
@@ -39,9 +39,12 @@ it("a process starts without its cluster, stores once it is there, and loads whe
   const { get } = cache.cached(options)
   expect([await get(1), await get(1)]).toEqual([1, 2])
   await node!.start()
-  await vi.waitFor(async () => expect(await get(1)).toBe(await get(1)), PATIENT)
+  await vi.waitFor(async () => expect(await get(1)).toBe(await get(1)), GENEROUS_TIMEOUTS)
   await (await node!.connect()).send("CONFIG", "SET", "maxmemory", "1")
-  await vi.waitFor(() => expect(cache.set("a", "1")).rejects.toThrow(/memory limit/), PATIENT)
+  await vi.waitFor(
+    () => expect(cache.set("a", "1")).rejects.toThrow(/memory limit/),
+    GENEROUS_TIMEOUTS
+  )
   expect(await get(2)).not.toBe(await get(2))
   await expect(cache.cached({ ...options, ifUnavailable: "fail" }).get(2)).rejects.toMatchObject({
     reason: "OutOfMemory"

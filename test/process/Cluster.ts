@@ -122,7 +122,7 @@ export interface Setting extends Program.Options {
   readonly host?: string
 }
 
-const PATIENCE_MILLIS = 1_000
+const TIMEOUT_MILLIS = 1_000
 
 export class Node {
   readonly id: string
@@ -221,7 +221,7 @@ export class Node {
   /** Undefined if there is no reply within a short time. */
   async ask<A>(question: (client: RespClient) => Promise<A>): Promise<A | undefined> {
     const connected = this.connect()
-    const late = setTimeout(PATIENCE_MILLIS, undefined, { ref: false })
+    const late = setTimeout(TIMEOUT_MILLIS, undefined, { ref: false })
     const answer = await Promise.race([connected.then(question).catch(() => undefined), late])
     void connected.then((client) => client.close(), () => undefined)
     return answer

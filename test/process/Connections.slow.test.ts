@@ -19,7 +19,7 @@ const AT_ONCE = 250
 const BYTES_PER_CONNECTION = 32 * 1024
 
 /** The election timeout is long enough that a busy machine does not cause an election. */
-const patient = { flags: ["--election-timeout", "1000"] }
+const slowElections = { flags: ["--election-timeout", "1000"] }
 
 afterEach(cleanUp)
 
@@ -50,7 +50,7 @@ const connectAll = async (node: Node, count: number): Promise<ReadonlyArray<Resp
 
 describe("a client of a node with the maximum number of idle clients", () => {
   it("is always served, while the idle clients need little memory and stay connected", async () => {
-    const cluster = await Cluster.start(patient)
+    const cluster = await Cluster.start(slowElections)
     const node = await cluster.leader()
     const active = await node.connect()
     const count = connectionsHere()

@@ -9,7 +9,7 @@ import { cleanUp, Cluster } from "./Cluster.ts"
 
 afterEach(cleanUp)
 
-const PATIENT = { timeout: 30_000, interval: 20 }
+const GENEROUS_TIMEOUTS = { timeout: 30_000, interval: 20 }
 
 const LIMIT_BYTES = 2_000_000
 
@@ -45,7 +45,7 @@ it("logins succeed in a cluster that is full of pages, and earlier sessions stay
     load.mockClear()
     await pages.get("new")
     expect(load).not.toHaveBeenCalled()
-  }, PATIENT)
+  }, GENEROUS_TIMEOUTS)
 })
 
 it("values of every format and version give way, but not the record of Next.js", async () => {
@@ -66,14 +66,14 @@ it("values of every format and version give way, but not the record of Next.js",
   const pages = nextCache(cache)
   await vi.waitFor(() => pages.get("a", []).then(() => cache.get("next:clock")).then((clock) => {
     expect(clock).toBeDefined()
-  }), PATIENT)
+  }), GENEROUS_TIMEOUTS)
   const record = await cache.keys.size("next:")
   const value = new Blob(["page"]).stream()
   const times = { stale: 60, revalidate: 60, expire: 60, timestamp: Date.now() + 1_000 }
   await pages.set("a", Promise.resolve({ ...times, value, tags: [] }))
   expect(await cache.keys.size("")).toBe(record + 2 * kinds.length + 3)
   await leader.ask((client) => client.send("CONFIG", "SET", "maxmemory", "1"))
-  await vi.waitFor(async () => expect(await cache.keys.size("")).toBe(record), PATIENT)
+  await vi.waitFor(async () => expect(await cache.keys.size("")).toBe(record), GENEROUS_TIMEOUTS)
   expect(await infoOf(leader, "used_memory_reloadable")).toBe(0)
 })
 
@@ -114,8 +114,8 @@ it("a flood of loads at followers gets its values, and leaves room for other wri
   expect(await infoOf(leader, "used_memory_reloadable")).toBeGreaterThan(LIMIT_BYTES / 2)
 })
 
-const shelfOf = (cache: object, onError = () => {}) =>
-  internalsOf(cache).shelf({ prefix: "page:", maxWaitMillis: 60_000, onError })
+const manualCacheOf = (cache: object, onError = () => {}) =>
+  internalsOf(cache).manualCache({ prefix: "page:", maxWaitMillis: 60_000, onError })
 
 const pageOf = (bytes: number) => ({
   payload: new Uint8Array(bytes),
@@ -125,9 +125,13 @@ const pageOf = (bytes: number) => ({
 
 it("a page of Next.js is discarded if its successor is shed", async () => {
   await using cache = await connectTo((await start(1)).leader)
-  const shelf = shelfOf(cache)
-  await shelf.put("home", pageOf(100))
-  const { ticket } = await shelf.contend("home", (await shelf.look("home", []))!.revision, true)
+  const manualCache = manualCacheOf(cache)
+  await manualCache.put("home", pageOf(100))
+  const { ticket } = await manualCache.contend(
+    "home",
+    (await manualCache.look("home", []))!.revision,
+    true
+  )
   await ticket!.store(pageOf(2 * LIMIT_BYTES))
   expect(await cache.get("page:home")).toBeUndefined()
 })
@@ -135,11 +139,11 @@ it("a page of Next.js is discarded if its successor is shed", async () => {
 it("a burst of pages without claims leaves room for other writes", async () => {
   await using cache = await connectTo((await start(1)).leader)
   const onError = vi.fn<() => void>()
-  const shelf = shelfOf(cache, onError)
-  const puts = numbers(200).map((at) => shelf.put(`${at}`, pageOf(50_000)))
+  const manualCache = manualCacheOf(cache, onError)
+  const puts = numbers(200).map((at) => manualCache.put(`${at}`, pageOf(50_000)))
   await Promise.all([...puts, cache.set("session", "1")])
   expect(onError).not.toHaveBeenCalled()
-  await shelf.put("later", pageOf(50_000))
+  await manualCache.put("later", pageOf(50_000))
   expect(await cache.get("page:later")).toBeDefined()
 })
 
@@ -164,7 +168,7 @@ it("the values of Keyv give way with --evictable, also those from a snapshot", a
   await cluster.heal()
   await node.ask((client) => client.send("CONFIG", "SET", "maxmemory", "1"))
   const size = () => node.ask((client) => client.send("DBSIZE"))
-  await vi.waitFor(async () => expect(await size()).toBe(200), PATIENT)
+  await vi.waitFor(async () => expect(await size()).toBe(200), GENEROUS_TIMEOUTS)
   await using cache = await connectTo(node)
   await expect(cache.set("a", "1")).rejects.toThrow(/OOM.*--evictable/)
 })

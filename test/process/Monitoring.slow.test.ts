@@ -23,8 +23,8 @@ const startPrometheus = async (targets: ReadonlyArray<string>) => {
   )!
   const configuration = documented.replace(/(?<=targets: ).*/, JSON.stringify(targets))
   // Only the waiting is shortened.
-  const hurried = "global: { scrape_interval: 500ms, evaluation_interval: 500ms }\n"
-  writeFileSync(join(folder, "prometheus.yml"), hurried + configuration)
+  const abortable = "global: { scrape_interval: 500ms, evaluation_interval: 500ms }\n"
+  writeFileSync(join(folder, "prometheus.yml"), abortable + configuration)
   writeFileSync(
     join(folder, "alerts.yml"),
     read("deploy/alerts.yml").replace(/for: \w+/g, "for: 1s")

@@ -16,7 +16,7 @@ afterEach(cleanUp)
 
 type Options = Exclude<Parameters<typeof connect>[0], string>
 
-const PATIENT = { timeout: 60_000 }
+const GENEROUS_TIMEOUTS = { timeout: 60_000 }
 
 const addressOf = ({ redisPort }: Node): string => `127.0.0.1:${redisPort}`
 
@@ -59,10 +59,10 @@ it("a singleton, a subscription and the log outlast an outage", async () => {
     if (++starts === 1) await once(lost, "abort")
     return starts
   }, { ttl: 2_000 })
-  await expect.poll(() => starts, PATIENT).toBe(1)
+  await expect.poll(() => starts, GENEROUS_TIMEOUTS).toBe(1)
 
   await node.end("SIGTERM")
-  await expect.poll(() => lines.join("\n"), PATIENT).toMatch(/the singleton job waits/)
+  await expect.poll(() => lines.join("\n"), GENEROUS_TIMEOUTS).toMatch(/the singleton job waits/)
   await expect(cache.increment("n", 1, { timeout: 10 })).rejects
     .toMatchObject({ code: "Unavailable" })
   await node.start()
@@ -112,10 +112,10 @@ it("clients get each message through a rolling restart, and spread again", async
     await node.end("SIGTERM")
     await cluster.complete()
   }
-  await expect.poll(spread, PATIENT).toEqual(before)
+  await expect.poll(spread, GENEROUS_TIMEOUTS).toEqual(before)
   isOver = true
   await publishing
-  await expect.poll(() => received, PATIENT).toEqual(clients.map(() => sent))
+  await expect.poll(() => received, GENEROUS_TIMEOUTS).toEqual(clients.map(() => sent))
 })
 
 it("a long reply and a long request arrive on a slow link", async () => {

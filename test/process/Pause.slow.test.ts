@@ -13,7 +13,7 @@ import { Refusal } from "./RespClient.ts"
 const PAUSE_MILLIS = 5_000
 
 /** The election timeout is long enough that a busy machine does not cause an election. */
-const patient = { flags: ["--election-timeout", "1000"] }
+const slowElections = { flags: ["--election-timeout", "1000"] }
 
 const A_WHILE = 50
 
@@ -28,7 +28,7 @@ const termAt = async (node: Node): Promise<string | undefined> => {
 }
 
 const pauseLeader = async () => {
-  const cluster = await Cluster.start(patient)
+  const cluster = await Cluster.start(slowElections)
   const old = await cluster.leader()
   const [other] = cluster.others(old)
   const before = await old.connect()
@@ -57,7 +57,7 @@ const pauseLeader = async () => {
 }
 
 const pauseFollower = async () => {
-  const cluster = await Cluster.start(patient)
+  const cluster = await Cluster.start(slowElections)
   const leader = await cluster.leader()
   const [follower] = cluster.others(leader)
   const load = new Load(cluster)

@@ -7,7 +7,7 @@ import { promisify } from "node:util"
 import { describe, expect, it, onTestFinished } from "vitest"
 import { connect } from "../../src/promise/index.ts"
 import { installIn } from "../applications/ApplicationFolder.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 import { freePorts } from "./Cluster.ts"
 
 const application = (...packages: ReadonlyArray<string>): string => {

@@ -6,7 +6,7 @@ import { RaftCache } from "../../src/index.ts"
 import * as CallTimer from "../../src/live/CallTimer.ts"
 import type { RaftCache as PromiseCache, ReadOptions } from "../../src/promise/index.ts"
 import { connect, open, openMemory } from "../../src/promise/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 import { cleanUp, Cluster, freePorts, temporaryFolder } from "../process/Cluster.ts"
 import { eventually } from "../process/Eventually.ts"
 

@@ -4,7 +4,7 @@ import { createHook } from "node:async_hooks"
 import { afterEach, beforeEach } from "vitest"
 import type { RaftCache, Schema } from "../../src/promise/index.ts"
 import { open, openMemory } from "../../src/promise/index.ts"
-import { check, user } from "../entrances/Contexts.ts"
+import { check, user } from "../entrypoints/Contexts.ts"
 import { freePort } from "../live/tcp/RawPeer.ts"
 import { temporaryFolder } from "../live/TemporaryFolder.ts"
 

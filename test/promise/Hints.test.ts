@@ -8,7 +8,7 @@ import * as Spelling from "../../src/api/Spelling.ts"
 import { RaftCache, RedisServer } from "../../src/index.ts"
 import { connect, openMemory } from "../../src/promise/index.ts"
 import * as PasswordHash from "../../src/redis/state/PasswordHash.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 import { turn } from "../Turn.ts"
 
 const messageOf = (call: Promise<unknown>) => call.then(() => "", (error: Error) => error.message)

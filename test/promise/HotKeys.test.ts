@@ -8,7 +8,7 @@ import type { RaftCache, Transaction } from "../../src/promise/index.ts"
 import { connect, json, openMemory } from "../../src/promise/index.ts"
 import type { Cluster } from "../../src/testing/promise/index.ts"
 import { failing, simulate } from "../../src/testing/promise/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 const times = <A>(length: number, make: (at: number) => A): Array<A> =>
   Array.from({ length }, (_, at) => make(at))

@@ -1,8 +1,8 @@
 import { getEventListeners } from "node:events"
 import { assert, describe, expect, it, onTestFinished } from "vitest"
 import { connect, json, open, openMemory } from "../../src/promise/index.ts"
-import { connects, serve } from "../entrances/Connected.ts"
-import { specify, TTL_MILLIS as ttl } from "../entrances/Lifetimes.ts"
+import { connects, serve } from "../entrypoints/Connected.ts"
+import { specify, TTL_MILLIS as ttl } from "../entrypoints/Lifetimes.ts"
 
 const openAlone = async () => connects() ? connect({ at: await serve() }) : openMemory()
 

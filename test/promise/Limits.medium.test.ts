@@ -6,7 +6,7 @@ import { RaftCache as Effects } from "../../src/index.ts"
 import type { RaftCache } from "../../src/promise/index.ts"
 import { connect, json, openMemory } from "../../src/promise/index.ts"
 import { WAITED_KEYS_LIMIT } from "../../src/service/RequestRules.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 const KIB = 1024
 const MIB = 1024 * KIB

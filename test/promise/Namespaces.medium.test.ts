@@ -12,8 +12,8 @@ import { layerRedis, RaftCache, RedisServer } from "../../src/index.ts"
 import type { RaftCache as Cache } from "../../src/promise/index.ts"
 import { connect, open, openMemory } from "../../src/promise/index.ts"
 import { simulate } from "../../src/testing/promise/index.ts"
-import * as Calls from "../entrances/Calls.ts"
-import { withEntrance } from "../entrances/PromiseEntrance.ts"
+import * as Calls from "../entrypoints/Calls.ts"
+import { withEntryPoint } from "../entrypoints/PromiseEntryPoint.ts"
 import { cleanUp, temporaryFolder } from "../process/Cluster.ts"
 import { PASSWORD, textOf } from "../redis/acl/Guarded.ts"
 
@@ -76,12 +76,12 @@ describe("all calls return the same in a namespace", () => {
 
   it("of an embedded node", async () => {
     const opened = (now: () => number) => openMemory({ now, namespace: "shop:" })
-    const results = await withEntrance(Calls.resultsOf, opened)
-    expect(differing(await withEntrance(Calls.resultsOf), results)).toEqual(EXCEPTIONS)
+    const results = await withEntryPoint(Calls.resultsOf, opened)
+    expect(differing(await withEntryPoint(Calls.resultsOf), results)).toEqual(EXCEPTIONS)
   })
 
   it("of two clients at once, and no name escapes, although permissions would allow it", async () => {
-    const expected = await withEntrance(
+    const expected = await withEntryPoint(
       Calls.resultsOf,
       async (now) => (await serve(now)).logIn("admin")
     )
@@ -104,8 +104,8 @@ describe("all calls return the same in a namespace", () => {
       wakeFirst = undefined
     }
     const both = await Promise.all(["shop:", "blog:"].map((namespace) =>
-      withEntrance(
-        (entrance) => Calls.resultsOf({ ...entrance, wait }),
+      withEntryPoint(
+        (entryPoint) => Calls.resultsOf({ ...entryPoint, wait }),
         () => logIn("admin", { namespace })
       )
     ))

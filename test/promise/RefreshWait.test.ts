@@ -10,7 +10,7 @@ import type { CachedOptions, RaftCache } from "../../src/promise/index.ts"
 import { connect, openMemory } from "../../src/promise/index.ts"
 import type { Cluster } from "../../src/testing/promise/index.ts"
 import { simulate } from "../../src/testing/promise/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 const OPTIONS = { prefix: "p:", ttl: "30s", staleFor: "1d", refreshWait: "2s" } as const
 
@@ -285,7 +285,7 @@ describe("getMany", () => {
 })
 
 describe.each(["embedded", "a client"])("%s", (kind) => {
-  it.each(["promises", "Effect"])("has it in cachedCalls with %s", async (entrance) => {
+  it.each(["promises", "Effect"])("has it in cachedCalls with %s", async (entryPoint) => {
     let nowMillis = 1_000
     const now = () => nowMillis
     const options = { ...OPTIONS, refreshWait: "1h", onError: () => {} } as const
@@ -296,7 +296,7 @@ describe.each(["embedded", "a client"])("%s", (kind) => {
     )
     const [calls, effects] = [cache.cachedCalls(options), ForEffect.cachedCalls(options)]
     const get = (load: () => Promise<string>, ttl: number) =>
-      entrance === "promises"
+      entryPoint === "promises"
         ? calls.get("a", load, { ttl })
         : runtime.runPromise(effects.get("a", Effect.promise(load), { ttl }))
     const outlast = async () => {

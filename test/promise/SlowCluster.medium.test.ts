@@ -6,14 +6,7 @@ import { RaftCache } from "../../src/index.ts"
 import { connect } from "../../src/promise/index.ts"
 import type { Cluster, Internals } from "../../src/testing/promise/Api.ts"
 import { simulate } from "../../src/testing/promise/index.ts"
-import {
-  millisOf,
-  OPTIONS,
-  PATIENCE_MILLIS,
-  sleep,
-  slowDown,
-  withSlowWrites
-} from "./SlowWrites.ts"
+import { millisOf, OPTIONS, sleep, slowDown, TIMEOUT_MILLIS, withSlowWrites } from "./SlowWrites.ts"
 
 const STALE = { ...OPTIONS, staleFor: "1m" } as const
 
@@ -28,7 +21,7 @@ it.each([1_200, 2_000])(
         ...STALE,
         load: (_: number, { signal }) => sleep(10).then(() => signal.aborted ? 0 : ++loads)
       })
-      expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
+      expect(await millisOf(get(1))).toBeLessThan(TIMEOUT_MILLIS)
       await sleep(2 * millis)
       expect([loads, await get(1)]).toEqual([2, 2])
     })
@@ -43,10 +36,10 @@ it.each(["load", "loadMany"])(
       const options = { ...OPTIONS, tags: () => ["t"], [name]: loaders[name as "load"] }
       // Some programs make their loading cache anew for each request.
       const get = (id: number) => cache.cached(options).get(id)
-      expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
+      expect(await millisOf(get(1))).toBeLessThan(TIMEOUT_MILLIS)
       await sleep(6_000)
       expect([loads, await cache.get("p:1")]).toEqual([1, undefined])
-      expect(await millisOf(get(1))).toBeLessThan(2_000 + PATIENCE_MILLIS)
+      expect(await millisOf(get(1))).toBeLessThan(2_000 + TIMEOUT_MILLIS)
       await sleep(6_000)
       expect([await get(1), loads]).toEqual([2, 2])
     })
@@ -56,7 +49,7 @@ it("a miss does not wait for the claim of a slow refresh", () =>
   withSlowWrites(2_000, async ({ cache }) => {
     const { get, refresh } = cache.cached({ ...OPTIONS, load: () => "tea" })
     const refreshed = refresh(1)
-    expect(await millisOf(get(1))).toBeLessThan(PATIENCE_MILLIS)
+    expect(await millisOf(get(1))).toBeLessThan(TIMEOUT_MILLIS)
     expect([await refreshed, await cache.ttl("p:1")]).toEqual(["tea", expect.any(Number)])
   }))
 
@@ -67,7 +60,7 @@ it("the callers of a hot key wait a second, and share one load in that time", ()
     const waits = await Promise.all(
       Array.from({ length: 100 }, (_, at) => sleep(50 * at).then(() => millisOf(get("1", load))))
     )
-    expect(Math.max(...waits)).toBeLessThan(PATIENCE_MILLIS)
+    expect(Math.max(...waits)).toBeLessThan(TIMEOUT_MILLIS)
     expect(load.mock.calls.length).toBeLessThanOrEqual(5)
   }))
 
@@ -75,7 +68,7 @@ it("a loader of cachedCalls runs once and within its call, which waits only for 
   withSlowWrites(1_500, async ({ cache }) => {
     const load = vi.fn<() => string>(() => "tea")
     const { get } = cache.cachedCalls(OPTIONS)
-    expect(await millisOf(get("1", load))).toBeLessThan(1_500 + PATIENCE_MILLIS)
+    expect(await millisOf(get("1", load))).toBeLessThan(1_500 + TIMEOUT_MILLIS)
     await sleep(3_000)
     await get("1", load)
     expect(load).toHaveBeenCalledTimes(1)
@@ -108,7 +101,7 @@ it("a miss does not wait for a slow fill, which is stored although the cache clo
   withSlowWrites(800, async ({ cache, delay, url }) => {
     const load = vi.fn<() => string>(() => (delay.millis = 1_500, "tea"))
     expect(await millisOf(cache.cached({ ...OPTIONS, load }).get(1))).toBeLessThan(
-      800 + PATIENCE_MILLIS
+      800 + TIMEOUT_MILLIS
     )
     await cache.close()
     await (await connect(url)).cached({ ...OPTIONS, load }).get(1)
@@ -129,7 +122,7 @@ it("close waits for a refresh whose claim is granted, but too late to be used be
 
 it("a render of Next.js waits for its claim, because it cannot be repeated", () =>
   withSlowWrites(1_500, async ({ cache }) => {
-    const pages = internalsOf(cache).shelf({ ...OPTIONS, maxWaitMillis: 5_000 })
+    const pages = internalsOf(cache).manualCache({ ...OPTIONS, maxWaitMillis: 5_000 })
     expect(await millisOf(pages.contend("1", 0, true))).toBeGreaterThan(1_400)
   }))
 
@@ -143,7 +136,7 @@ it("batches wait a second, stay whole, and drop the claims that could not be sen
     const batches = ["a", "b", "c"].map((name) =>
       getMany(Array.from({ length: 1_000 }, (_, at) => name + at))
     )
-    expect(await millisOf(Promise.all(batches))).toBeLessThan(PATIENCE_MILLIS)
+    expect(await millisOf(Promise.all(batches))).toBeLessThan(TIMEOUT_MILLIS)
     await sleep(8_000)
     expect(sizes.slice(0, 5)).toEqual(Array(5).fill(1_000))
     // The window of unanswered claims ends within the third batch.
@@ -170,7 +163,7 @@ describe("a caller that may have a deadline", () => {
         const loaders = { load: () => ++loads, loadMany: () => (loads++, new Map()) }
         const { getMany } = cache.cached({ ...OPTIONS, [name]: loaders[name as "load"] })
         for (let round = 0; round < 3; round++) {
-          expect(await millisOf(getMany([1, 2], signalled()))).toBeLessThan(PATIENCE_MILLIS)
+          expect(await millisOf(getMany([1, 2], signalled()))).toBeLessThan(TIMEOUT_MILLIS)
           await sleep(6_000)
         }
         expect(loads).toBe(name === "load" ? 6 : 3)
@@ -185,7 +178,7 @@ describe("a caller that may have a deadline", () => {
       const others = setInterval(() => void run(Date.now()).catch(() => {}), 200)
       await slowDown(delay, 2_000)
       await run(1).then(() => sleep(6_000))
-      expect(await millisOf(run(1))).toBeLessThan(PATIENCE_MILLIS)
+      expect(await millisOf(run(1))).toBeLessThan(TIMEOUT_MILLIS)
       clearInterval(others)
       await runtime.dispose()
     }))
@@ -197,7 +190,7 @@ describe("a caller that may have a deadline", () => {
       await get(1).then(() => sleep(10_000))
       const patient = get(1)
       await sleep(1_500)
-      expect(await millisOf(get(1, signalled()))).toBeLessThan(PATIENCE_MILLIS)
+      expect(await millisOf(get(1, signalled()))).toBeLessThan(TIMEOUT_MILLIS)
       expect([await patient, load.mock.calls.length]).toEqual(["tea", 2])
     }))
 
@@ -258,7 +251,7 @@ describe("a caller that may have a deadline", () => {
       const load = vi.fn<() => Promise<string>>(() => sleep(200).then(() => "tea"))
       const { get } = cache.cached({ ...OPTIONS, load })
       expect(await millisOf(get(1))).toBeGreaterThan(1_900)
-      expect(await millisOf(get(2, signalled()))).toBeLessThan(PATIENCE_MILLIS)
+      expect(await millisOf(get(2, signalled()))).toBeLessThan(TIMEOUT_MILLIS)
       await cache.close()
       await (await connect(url)).cached({ ...OPTIONS, load }).get(2)
       expect(load).toHaveBeenCalledTimes(2)

@@ -4,12 +4,12 @@ import { join } from "node:path"
 import { createContext, runInContext } from "node:vm"
 import type * as Core from "../../src/raft/index.ts"
 
-const entrance = join(import.meta.dirname, "../../src/raft/index.ts")
+const entryPoint = join(import.meta.dirname, "../../src/raft/index.ts")
 
 /** Loads the core as a browser does: in a realm that has only the language itself. */
 const loadBare = (): typeof Core => {
   const { metafile, outputFiles } = buildSync({
-    entryPoints: [entrance],
+    entryPoints: [entryPoint],
     bundle: true,
     platform: "browser",
     format: "iife",

@@ -7,9 +7,9 @@ import * as Configurations from "../../src/raft/Configuration.ts"
 import type { Index } from "../../src/raft/EntryId.ts"
 import type { NodeId } from "../../src/raft/Event.ts"
 import { Cluster } from "./Cluster.ts"
-import { Dice } from "./Dice.ts"
 import { insist } from "./Insist.ts"
 import { isMajority, Oracles } from "./Oracles.ts"
+import { Rng } from "./Rng.ts"
 import type { Shell } from "./Shell.ts"
 import * as Swarm from "./Swarm.ts"
 import { ELECTION_TICKS } from "./Swarm.ts"
@@ -18,7 +18,7 @@ import { ELECTION_TICKS } from "./Swarm.ts"
 const CALM_TICKS = 40 * ELECTION_TICKS
 
 export class Exploration {
-  readonly #dice: Dice
+  readonly #rng: Rng
   readonly #cluster: Cluster
   readonly #founders: ReadonlyArray<NodeId>
   readonly #oracles = new Oracles()
@@ -28,12 +28,12 @@ export class Exploration {
   #hung: Shell | undefined
 
   constructor(seed: number) {
-    const dice = new Dice(seed)
-    this.#dice = dice
-    const members = this.#founders = Swarm.drawMembers(dice)
-    const ids = [...members, ...Swarm.drawSpares(dice)]
-    for (const id of ids) this.#slowness.set(id, dice.chance(0.3) ? dice.between(2, 5) : 1)
-    const limits = Swarm.drawLimits(dice)
+    const rng = new Rng(seed)
+    this.#rng = rng
+    const members = this.#founders = Swarm.drawMembers(rng)
+    const ids = [...members, ...Swarm.drawSpares(rng)]
+    for (const id of ids) this.#slowness.set(id, rng.chance(0.3) ? rng.between(2, 5) : 1)
+    const limits = Swarm.drawLimits(rng)
     this.#cluster = new Cluster(
       ids,
       { electionTimeoutTicks: ELECTION_TICKS, heartbeatTicks: 1, seed, limits },
@@ -45,18 +45,18 @@ export class Exploration {
 
   /** Throws if an invariant is violated. The result tells how much has happened. */
   run(): Oracles {
-    const weights = Swarm.drawWeights(this.#dice)
+    const weights = Swarm.drawWeights(this.#rng)
     // The first election needs all voters, so faults from the start would leave most runs idle.
-    if (this.#dice.chance(0.7)) this.#settle(this.#cluster.all, "at the start")
-    for (let moves = this.#dice.between(50, 400); moves > 0; moves--) {
-      this.#move(this.#dice.weighted(weights))
+    if (this.#rng.chance(0.7)) this.#settle(this.#cluster.all, "at the start")
+    for (let moves = this.#rng.between(50, 400); moves > 0; moves--) {
+      this.#move(this.#rng.weighted(weights))
     }
     this.#calm()
     return this.#oracles
   }
 
   #move(move: Swarm.Move): void {
-    const dice = this.#dice
+    const rng = this.#rng
     switch (move) {
       case "heal":
         this.#paused = this.#hung = undefined
@@ -64,7 +64,7 @@ export class Exploration {
       case "restart":
         return this.#restart()
       case "deliver":
-        for (let letters = dice.between(1, 6); letters > 0; letters--) this.#moveLetter(move)
+        for (let letters = rng.between(1, 6); letters > 0; letters--) this.#moveLetter(move)
         return
       case "reorder":
       case "duplicate":
@@ -74,11 +74,11 @@ export class Exploration {
     const awake = this.#cluster.up.filter((shell) => shell !== this.#paused)
     if (awake.length === 0) return
     if (move === "run") {
-      return this.#runAmong(dice.shuffle(awake).slice(0, dice.between(1, awake.length)))
+      return this.#runAmong(rng.shuffle(awake).slice(0, rng.between(1, awake.length)))
     }
     const able = awake.filter((shell) => this.#isAble(shell, move))
-    if (able.length > 0) this.#moveNode(move, dice.pick(able))
-    else if (dice.chance(0.1)) this.#moveNode(move, dice.pick(awake))
+    if (able.length > 0) this.#moveNode(move, rng.pick(able))
+    else if (rng.chance(0.1)) this.#moveNode(move, rng.pick(awake))
   }
 
   /** Whether the move has an effect on this node. */
@@ -100,26 +100,26 @@ export class Exploration {
   }
 
   #moveNode(move: Swarm.Move, shell: Shell): void {
-    const dice = this.#dice
+    const rng = this.#rng
     switch (move) {
       case "tick":
-        if (dice.below(this.#slowness.get(shell.config.id) ?? 1) > 0) return
-        return this.#tick(shell, dice.chance(0.1) ? dice.between(1, 3 * ELECTION_TICKS) : 1)
+        if (rng.below(this.#slowness.get(shell.config.id) ?? 1) > 0) return
+        return this.#tick(shell, rng.chance(0.1) ? rng.between(1, 3 * ELECTION_TICKS) : 1)
       case "sync":
-        return this.#cluster.sync(shell, dice.between(0, shell.writes.length))
+        return this.#cluster.sync(shell, rng.between(0, shell.writes.length))
       case "apply":
-        return this.#cluster.apply(shell, dice.between(0, shell.applying.length))
+        return this.#cluster.apply(shell, rng.between(0, shell.applying.length))
       case "propose":
-        return this.#propose(shell, dice.between(1, 3))
+        return this.#propose(shell, rng.between(1, 3))
       case "read":
         return this.#read(shell)
       case "change":
         return this.#change(shell)
       case "crash":
         this.#oracles.crashed(shell.config.id)
-        return shell.crash(dice.between(0, shell.writes.length))
+        return shell.crash(rng.between(0, shell.writes.length))
       case "cut":
-        return this.#cluster.cut(shell.config.id, dice.pick(this.#cluster.all).config.id)
+        return this.#cluster.cut(shell.config.id, rng.pick(this.#cluster.all).config.id)
       case "isolate":
         return this.#isolate(shell)
       case "pause":
@@ -129,7 +129,7 @@ export class Exploration {
         this.#hung = shell
         return
       case "unreachable": {
-        const peer = dice.pick(this.#cluster.all).config.id
+        const peer = rng.pick(this.#cluster.all).config.id
         return this.#cluster.run(shell, { _tag: "PeerUnreachable", peer })
       }
     }
@@ -139,7 +139,7 @@ export class Exploration {
     const letters = this.#cluster.letters.filter(({ to }) => to !== this.#paused?.config.id)
     const first = letters[0]
     if (first === undefined) return
-    const letter = move === "deliver" ? first : this.#dice.pick(letters)
+    const letter = move === "deliver" ? first : this.#rng.pick(letters)
     if (move === "drop") this.#cluster.take(letter)
     else if (move === "duplicate") this.#cluster.arrive(letter)
     else this.#cluster.deliver(letter)
@@ -152,7 +152,7 @@ export class Exploration {
   #propose(shell: Shell, count: number): void {
     const items = Array.from({ length: count }, () => {
       const ref = this.#cluster.newRef()
-      const bytes = new Uint8Array(this.#dice.below(60)) // compared by identity
+      const bytes = new Uint8Array(this.#rng.below(60)) // compared by identity
       this.#oracles.asked(ref, shell.config.id, bytes)
       return { ref, bytes }
     })
@@ -166,14 +166,14 @@ export class Exploration {
   }
 
   #change(shell: Shell): void {
-    const dice = this.#dice
+    const rng = this.#rng
     const { configuration } = shell.state
     const all = this.#cluster.all.map(({ config: { id } }) => id)
     const isMember = (id: NodeId) => Configurations.isMember(configuration, id)
-    const some = (ids: ReadonlyArray<NodeId>) => dice.shuffle(ids).slice(0, dice.between(0, 2))
-    const add = some(dice.chance(0.95) ? all.filter((id) => !isMember(id)) : all)
-    const remove = some(dice.chance(0.95) ? all.filter(isMember) : all)
-    const expected = dice.chance(0.1) ? dice.between(0, shell.state.log.last) : undefined
+    const some = (ids: ReadonlyArray<NodeId>) => rng.shuffle(ids).slice(0, rng.between(0, 2))
+    const add = some(rng.chance(0.95) ? all.filter((id) => !isMember(id)) : all)
+    const remove = some(rng.chance(0.95) ? all.filter(isMember) : all)
+    const expected = rng.chance(0.1) ? rng.between(0, shell.state.log.last) : undefined
     this.#reconfigure(shell, add, remove, expected)
   }
 
@@ -198,12 +198,12 @@ export class Exploration {
 
   #restart(): void {
     const down = this.#cluster.all.filter(({ isUp }) => !isUp)
-    if (down.length > 0) this.#dice.pick(down).restart()
+    if (down.length > 0) this.#rng.pick(down).restart()
   }
 
   /** Lets only these nodes run and exchange messages for a while. */
   #runAmong(shells: ReadonlyArray<Shell>): void {
-    for (let ticks = this.#dice.between(1, 3 * ELECTION_TICKS); ticks > 0; ticks--) {
+    for (let ticks = this.#rng.between(1, 3 * ELECTION_TICKS); ticks > 0; ticks--) {
       for (const shell of shells) this.#tick(shell)
       for (let moves = 20 * shells.length; moves > 0 && this.#exchange(shells); moves--);
     }
@@ -225,10 +225,10 @@ export class Exploration {
 
   /** Ends the faults of a random majority. The other nodes stay isolated. */
   #calm(): void {
-    const all = this.#dice.shuffle(this.#cluster.all)
+    const all = this.#rng.shuffle(this.#cluster.all)
     let size = 0
     while (!this.#suffice(all.slice(0, size))) size += 1
-    const core = all.slice(0, this.#dice.between(size, all.length))
+    const core = all.slice(0, this.#rng.between(size, all.length))
     this.#paused = this.#hung = undefined
     this.#cluster.healAll()
     for (const shell of all.slice(core.length)) this.#isolate(shell)

@@ -1,6 +1,7 @@
 /**
  * Invariants of one node after every step, whatever messages it has received. These are the
- * comments of State.ts and Progress.ts as code. They include those that stop a node (Assertions.ts).
+ * comments of State.ts and Progress.ts as code. They include those that stop a node
+ * (Assertions.ts).
  */
 import type { Action } from "../../src/raft/Action.ts"
 import * as Assertions from "../../src/raft/Assertions.ts"
@@ -70,7 +71,7 @@ const checkLeader = (state: State): void => {
   insist(state.leader === config.id, "a leader knows who leads")
   const isGone = termStart < log.base.index
   insist(isGone || Log.termAt(log, termStart) === term, "a term starts with its no-op")
-  for (const peer of Object.keys(state.parting)) {
+  for (const peer of Object.keys(state.removedPeers)) {
     insist(Object.hasOwn(progress, peer), `no progress of ${peer}, which parts`)
     insist(!Configurations.isMember(state.configuration, peer), `${peer} parts`)
   }
@@ -97,7 +98,7 @@ const checkNoLeader = (state: State): void => {
   const hasNothing = Object.keys(progress).length === 0 &&
     proposals.length === 0 && reads.length === 0 && rounds.length === 0 &&
     state.change === undefined && state.catchingUp === undefined &&
-    Object.keys(state.parting).length === 0
+    Object.keys(state.removedPeers).length === 0
   insist(hasNothing, "whoever does not lead has nothing of a leader's")
   insist(leader !== config.id, "whoever does not lead knows it")
   insist(leader === undefined || role === "Follower", "a candidate knows of no leader")

@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import type { Entry } from "../../src/raft/Entry.ts"
 import { equals } from "../../src/raft/Entry.ts"
 import * as Log from "../../src/raft/Log.ts"
-import { Dice } from "./Dice.ts"
 import { command, commands, id } from "./Fixtures.ts"
 import { insist } from "./Insist.ts"
+import { Rng } from "./Rng.ts"
 
 const equal = assert.deepStrictEqual
 
@@ -93,25 +93,25 @@ describe("a log", () => {
 
   it("has the same entries as a separate array for each version, in random operations", () => {
     for (let seed = 0; seed < 12; seed++) {
-      const dice = new Dice(seed)
+      const rng = new Rng(seed)
       const versions: Array<{ readonly log: Log.Log; readonly model: ReadonlyArray<Entry> }> = [
         { log: Log.empty, model: [] }
       ]
       for (let i = 0; i < 60; i++) {
-        const { log, model } = dice.chance(0.5)
+        const { log, model } = rng.chance(0.5)
           ? versions[versions.length - 1]!
-          : dice.pick(versions)
+          : rng.pick(versions)
         // Choose batches and positions on both sides of a page boundary.
-        const size = dice.chance(0.5) ? dice.between(1, 3) : dice.between(1, 1100)
-        const from = dice.chance(0.5)
-          ? model.length - dice.below(3)
-          : 1 + dice.below(model.length + 1)
+        const size = rng.chance(0.5) ? rng.between(1, 3) : rng.between(1, 1100)
+        const from = rng.chance(0.5)
+          ? model.length - rng.below(3)
+          : 1 + rng.below(model.length + 1)
         const added = Array.from(
           { length: size },
           (_, at) => command(i, model.length + 1 + at, seed)
         )
         versions.push(
-          dice.chance(0.7)
+          rng.chance(0.7)
             ? { log: log.append(added), model: [...model, ...added] }
             : { log: log.truncate(from), model: model.slice(0, Math.max(0, from - 1)) }
         )

@@ -8,7 +8,6 @@ import * as LogCompaction from "../../src/raft/snapshots/LogCompaction.ts"
 import * as Snapshots from "../../src/raft/snapshots/Snapshot.ts"
 import type { Limits } from "../../src/raft/State.ts"
 import { defaultLimits } from "../../src/raft/State.ts"
-import { Dice } from "./Dice.ts"
 import {
   accepted,
   actionsOf,
@@ -30,6 +29,7 @@ import {
   send,
   unreachable
 } from "./Fixtures.ts"
+import { Rng } from "./Rng.ts"
 
 const limits = { ...defaultLimits, tailBytes: 70 }
 
@@ -46,22 +46,22 @@ const got = (reader: string, entries: ReadonlyArray<Entry>): Event => ({
 
 describe("a log", () => {
   it("knows all terms and configurations, whatever is unloaded, truncated or compacted", () => {
-    const dice = new Dice(1)
+    const rng = new Rng(1)
     let [log, whole, term] = [Log.empty, Log.empty, 1]
     for (let round = 0; round < 300; round++) {
-      const added = Array.from({ length: dice.between(1, 100) }, (_, at) => {
-        if (dice.chance(0.02)) term++
+      const added = Array.from({ length: rng.between(1, 100) }, (_, at) => {
+        if (rng.chance(0.02)) term++
         const index = log.last + 1 + at
-        return dice.chance(0.02) ? configured(term, members(index, ["n1"])) : command(term, index)
+        return rng.chance(0.02) ? configured(term, members(index, ["n1"])) : command(term, index)
       })
-      const index = dice.between(log.base.index + 1, log.last + added.length)
-      const change = dice.pick([
+      const index = rng.between(log.base.index + 1, log.last + added.length)
+      const change = rng.pick([
         (each: Log.Log) => each,
         (each: Log.Log) => each.truncate(index),
         (each: Log.Log) => each.compact(index)
       ])
       whole = change(whole.append(added))
-      log = change(log.append(added).unload(dice.below(3_000), Infinity))
+      log = change(log.append(added).unload(rng.below(3_000), Infinity))
       const all = Log.slice(whole, whole.base.index + 1, whole.last, Infinity)
       expect([log.base, log.last]).toEqual([whole.base, whole.last])
       expect(all.every((entry) => Log.has(log, entry))).toBe(true)

@@ -8,11 +8,11 @@ import * as States from "../../src/raft/State.ts"
 import { runs } from "../Long.ts"
 import { turn } from "../Turn.ts"
 import * as DeepFreeze from "./DeepFreeze.ts"
-import { Dice } from "./Dice.ts"
 import * as Fixtures from "./Fixtures.ts"
 import { insist } from "./Insist.ts"
 import * as Invariants from "./Invariants.ts"
 import * as RandomEvents from "./RandomEvents.ts"
+import { Rng } from "./Rng.ts"
 
 const SEQUENCES = Number(process.env["RAFTCACHE_RANDOM_SEQUENCES"] ?? runs(3_000))
 const FIRST_SEED = Number(process.env["RAFTCACHE_RANDOM_SEED"] ?? 1)
@@ -80,8 +80,8 @@ const starts: ReadonlyArray<State> = [
 ).flatMap((state) => [state, ...changing(state)])
 
 const runSequence = (seed: number): void => {
-  const dice = new Dice(seed)
-  let state = dice.pick(starts)
+  const rng = new Rng(seed)
+  let state = rng.pick(starts)
   const open = new Set(state.change === undefined ? [] : [state.change.ref])
   let lastRef = 0
   const newRef = (): number => {
@@ -89,7 +89,7 @@ const runSequence = (seed: number): void => {
     return lastRef
   }
   for (let i = 0; i < EVENTS; i++) {
-    const event = RandomEvents.draw(dice, state, newRef)
+    const event = RandomEvents.draw(rng, state, newRef)
     const [next, actions] = DeepFreeze.step(state, event)
     Invariants.check(state, next, actions)
     for (const action of actions) {

@@ -6,9 +6,9 @@ import * as PseudoRandom from "../../src/base/PseudoRandom.ts"
 import { connect } from "../../src/promise/index.ts"
 import * as NodeCode from "../../src/promise/NodeCode.ts"
 import { simulate } from "../../src/testing/promise/index.ts"
-import * as EffectEntrance from "../effect/Entrance.ts"
-import * as Calls from "../entrances/Calls.ts"
-import * as PromiseEntrance from "../entrances/PromiseEntrance.ts"
+import * as EffectEntryPoint from "../effect/EntryPoint.ts"
+import * as Calls from "../entrypoints/Calls.ts"
+import * as PromiseEntryPoint from "../entrypoints/PromiseEntryPoint.ts"
 import { examples, PRELUDE } from "../kv/lua/Examples.ts"
 import { libraryProgram } from "../kv/lua/library/LibraryCalls.ts"
 import { damaged, randomProgram } from "../kv/lua/RandomProgram.ts"
@@ -117,8 +117,11 @@ const methods = (seed: number): Run => (add) =>
 
 function* runs(seeds: number): Generator<readonly [string, Run]> {
   yield ["Lua examples", luaExamples]
-  yield ["calls with promises", (add) => PromiseEntrance.withEntrance(Calls.resultsOf).then(add)]
-  yield ["calls with Effect", (add) => EffectEntrance.withEntrance(Calls.resultsOf).then(add)]
+  yield [
+    "calls with promises",
+    (add) => PromiseEntryPoint.withEntryPoint(Calls.resultsOf).then(add)
+  ]
+  yield ["calls with Effect", (add) => EffectEntryPoint.withEntryPoint(Calls.resultsOf).then(add)]
   for (let seed = 1; seed <= seeds; seed++) {
     yield [`logs ${seed}`, logs(seed)]
     yield [`conversations ${seed}`, conversations(seed)]

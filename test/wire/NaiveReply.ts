@@ -6,7 +6,7 @@
 import * as Latin1 from "../../src/base/bytes/Latin1.ts"
 import * as EncodedReply from "../../src/contract/replies/EncodedReply.ts"
 import * as RespReply from "../../src/wire/RespReply.ts"
-import { Dice } from "../raft/Dice.ts"
+import { Rng } from "../raft/Rng.ts"
 import { textOf } from "./ReplyText.ts"
 
 type Protocol = RespReply.Protocol
@@ -126,15 +126,15 @@ const DOUBLINGS_LIMIT = 3
 const NEAR_BYTES = 40
 
 export const compare = (seed: number): { readonly actual: string; readonly expected: string } => {
-  const dice = new Dice(seed)
+  const rng = new Rng(seed)
   const writer = new RespReply.Writer()
   let expected = ""
-  for (let left = dice.between(2, REPLIES_LIMIT); left > 0; left--) {
-    writer.protocol = dice.pick([2, 3])
-    const border = BUFFER_BYTES << dice.below(DOUBLINGS_LIMIT)
-    const room = border - writer.length - dice.below(NEAR_BYTES)
-    const length = dice.chance(0.5) ? Math.max(0, room) : dice.below(NEAR_BYTES)
-    expected += dice.pick(kinds)(writer, "x".repeat(length), dice.below(2 ** 31))
+  for (let left = rng.between(2, REPLIES_LIMIT); left > 0; left--) {
+    writer.protocol = rng.pick([2, 3])
+    const border = BUFFER_BYTES << rng.below(DOUBLINGS_LIMIT)
+    const room = border - writer.length - rng.below(NEAR_BYTES)
+    const length = rng.chance(0.5) ? Math.max(0, room) : rng.below(NEAR_BYTES)
+    expected += rng.pick(kinds)(writer, "x".repeat(length), rng.below(2 ** 31))
   }
   return { actual: textOf(writer), expected }
 }

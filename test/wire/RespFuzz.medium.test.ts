@@ -9,8 +9,8 @@ import * as Latin1 from "../../src/base/bytes/Latin1.ts"
 import * as Ddmin from "../../src/sim/report/Ddmin.ts"
 import * as Resp from "../../src/wire/Resp.ts"
 import { runs } from "../Long.ts"
-import { Dice } from "../raft/Dice.ts"
 import { insist } from "../raft/Insist.ts"
+import { Rng } from "../raft/Rng.ts"
 import * as RespStreams from "./RespStreams.ts"
 
 const STREAMS = Number(process.env["RAFTCACHE_FUZZ_STREAMS"] ?? runs(30_000))
@@ -55,10 +55,10 @@ const comparePaths = (stream: Uint8Array, isUnauthenticated: boolean): void => {
 }
 
 const check = (seed: number): void => {
-  const dice = new Dice(seed)
-  const stream = RespStreams.draw(dice)
-  const pieces = RespStreams.split(dice, stream)
-  comparePaths(stream, dice.chance(0.5))
+  const rng = new Rng(seed)
+  const stream = RespStreams.draw(rng)
+  const pieces = RespStreams.split(rng, stream)
+  comparePaths(stream, rng.chance(0.5))
   const differs = (pieces: ReadonlyArray<Uint8Array>) =>
     read(pieces) !== read([RespStreams.concat(pieces)])
   if (!differs(pieces)) return

@@ -1,9 +1,9 @@
 /**
  * Random input for a Redis port: requests of normal clients, some of them changed as a broken
- * client, a bad connection or an attacker might do. It depends only on the dice.
+ * client, a bad connection or an attacker might do. It depends only on the random generator.
  */
 import * as Latin1 from "../../src/base/bytes/Latin1.ts"
-import type { Dice } from "../raft/Dice.ts"
+import type { Rng } from "../raft/Rng.ts"
 
 const REQUESTS_LIMIT = 4
 const ARGUMENTS_LIMIT = 5
@@ -45,16 +45,16 @@ export const openings = [
 
 const lengths = openings.map(Latin1.encode)
 
-const bytesOf = (dice: Dice, limit: number): Uint8Array =>
-  Uint8Array.from({ length: dice.below(limit + 1) }, () => dice.below(256))
+const bytesOf = (rng: Rng, limit: number): Uint8Array =>
+  Uint8Array.from({ length: rng.below(limit + 1) }, () => rng.below(256))
 
-const argument = (dice: Dice): Uint8Array =>
-  dice.chance(0.3)
-    ? dice.pick(tokens)
-    : bytesOf(dice, ARGUMENT_LIMIT_BYTES)
+const argument = (rng: Rng): Uint8Array =>
+  rng.chance(0.3)
+    ? rng.pick(tokens)
+    : bytesOf(rng, ARGUMENT_LIMIT_BYTES)
 
-const array = (dice: Dice): ReadonlyArray<Uint8Array> => {
-  const words = Array.from({ length: dice.between(1, ARGUMENTS_LIMIT) }, () => argument(dice))
+const array = (rng: Rng): ReadonlyArray<Uint8Array> => {
+  const words = Array.from({ length: rng.between(1, ARGUMENTS_LIMIT) }, () => argument(rng))
   return [
     Latin1.encode(`*${words.length}\r\n`),
     ...words.flatMap((word) => [Latin1.encode(`$${word.length}\r\n`), word, Latin1.encode("\r\n")])
@@ -75,19 +75,19 @@ export const concat = (parts: ReadonlyArray<Uint8Array>): Uint8Array => {
   return whole
 }
 
-const mutate = (dice: Dice, bytes: Uint8Array): Uint8Array => {
-  const from = dice.below(bytes.length + 1)
-  const to = Math.min(bytes.length, from + dice.below(9))
+const mutate = (rng: Rng, bytes: Uint8Array): Uint8Array => {
+  const from = rng.below(bytes.length + 1)
+  const to = Math.min(bytes.length, from + rng.below(9))
   const [before, some, after] = [
     bytes.subarray(0, from),
     bytes.subarray(from, to),
     bytes.subarray(to)
   ]
-  switch (dice.weighted({ flip: 4, insert: 4, remove: 2, repeat: 2, cut: 1, length: 1 })) {
+  switch (rng.weighted({ flip: 4, insert: 4, remove: 2, repeat: 2, cut: 1, length: 1 })) {
     case "flip":
-      return concat([before, some.map((byte) => byte ^ (1 << dice.below(8))), after])
+      return concat([before, some.map((byte) => byte ^ (1 << rng.below(8))), after])
     case "insert":
-      return concat([before, dice.pick(tokens), bytes.subarray(from)])
+      return concat([before, rng.pick(tokens), bytes.subarray(from)])
     case "remove":
       return concat([before, after])
     case "repeat":
@@ -95,32 +95,32 @@ const mutate = (dice: Dice, bytes: Uint8Array): Uint8Array => {
     case "cut":
       return before
     case "length":
-      return concat([before, dice.pick(lengths), bytes.subarray(from)])
+      return concat([before, rng.pick(lengths), bytes.subarray(from)])
   }
 }
 
-export const draw = (dice: Dice): Uint8Array => {
+export const draw = (rng: Rng): Uint8Array => {
   const requests = Array.from(
-    { length: dice.between(1, REQUESTS_LIMIT) },
-    () => dice.chance(0.25) ? [dice.pick(lines)] : array(dice)
+    { length: rng.between(1, REQUESTS_LIMIT) },
+    () => rng.chance(0.25) ? [rng.pick(lines)] : array(rng)
   )
   let bytes = concat(requests.flat())
-  for (let left = dice.below(MUTATIONS_LIMIT + 1); left > 0; left--) bytes = mutate(dice, bytes)
-  if (dice.below(LONG_ONE_IN) > 0) return bytes
-  const at = dice.below(bytes.length + 1)
-  const long = new Uint8Array(LONG_BYTES).fill(dice.pick(tokens)[0]!)
+  for (let left = rng.below(MUTATIONS_LIMIT + 1); left > 0; left--) bytes = mutate(rng, bytes)
+  if (rng.below(LONG_ONE_IN) > 0) return bytes
+  const at = rng.below(bytes.length + 1)
+  const long = new Uint8Array(LONG_BYTES).fill(rng.pick(tokens)[0]!)
   return concat([bytes.subarray(0, at), long, bytes.subarray(at)])
 }
 
 /**
  * Divides the bytes into pieces, some of them empty. They are views, like the ones from a socket.
  */
-export const split = (dice: Dice, bytes: Uint8Array): ReadonlyArray<Uint8Array> => {
-  const pieceLimit = dice.pick([1, 3, 10, 100, bytes.length])
+export const split = (rng: Rng, bytes: Uint8Array): ReadonlyArray<Uint8Array> => {
+  const pieceLimit = rng.pick([1, 3, 10, 100, bytes.length])
   const smallest = Math.max(1, bytes.length >> 10)
   const pieces: Array<Uint8Array> = []
   for (let at = 0; at < bytes.length;) {
-    const length = smallest - 1 + dice.below(pieceLimit + 2)
+    const length = smallest - 1 + rng.below(pieceLimit + 2)
     pieces.push(bytes.subarray(at, at + length))
     at += length
   }

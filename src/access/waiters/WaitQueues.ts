@@ -5,16 +5,16 @@
 import type { Key } from "../../contract/Key.ts"
 import type { Wait } from "../../kv/commands/Wait.ts"
 
-export type Place = Pick<Wait, "keys" | "line">
+export type Place = Pick<Wait, "keys" | "queue">
 
 /** The waiters for the same thing in one key, the oldest first. */
-export interface Line<A> {
+export interface Queue<A> {
   readonly key: Key
   readonly waiters: Set<A>
 }
 
 export class WaitQueues<A> {
-  readonly #byKey = new Map<Key, Map<string, Line<A>>>()
+  readonly #byKey = new Map<Key, Map<string, Queue<A>>>()
   readonly #changed = new Set<Key>()
   #haveAllChanged = false
 
@@ -22,23 +22,23 @@ export class WaitQueues<A> {
     return this.#haveAllChanged || this.#changed.size > 0
   }
 
-  /** Returns the lines that the waiter has joined. */
-  join(waiter: A, { keys, line: name }: Place): ReadonlyArray<Line<A>> {
+  /** Returns the queues that the waiter has joined. */
+  join(waiter: A, { keys, queue: name }: Place): ReadonlyArray<Queue<A>> {
     return keys.map((key) => {
-      const lines = this.#byKey.getOrInsertComputed(key, () => new Map())
-      const line = lines.getOrInsertComputed(name, () => ({ key, waiters: new Set() }))
-      line.waiters.add(waiter)
-      return line
+      const queues = this.#byKey.getOrInsertComputed(key, () => new Map())
+      const queue = queues.getOrInsertComputed(name, () => ({ key, waiters: new Set() }))
+      queue.waiters.add(waiter)
+      return queue
     })
   }
 
-  leave(waiter: A, { keys, line: name }: Place): void {
+  leave(waiter: A, { keys, queue: name }: Place): void {
     for (const key of keys) {
-      const lines = this.#byKey.get(key)
-      const waiters = lines?.get(name)?.waiters
+      const queues = this.#byKey.get(key)
+      const waiters = queues?.get(name)?.waiters
       waiters?.delete(waiter)
-      if (waiters?.size === 0) lines?.delete(name)
-      if (lines?.size === 0) this.#byKey.delete(key)
+      if (waiters?.size === 0) queues?.delete(name)
+      if (queues?.size === 0) this.#byKey.delete(key)
     }
   }
 
@@ -50,8 +50,8 @@ export class WaitQueues<A> {
     this.#haveAllChanged = true
   }
 
-  /** The lines of the changed keys, including keys that change during the iteration. */
-  *takeChanged(): Generator<Line<A>> {
+  /** The queues of the changed keys, including keys that change during the iteration. */
+  *takeChanged(): Generator<Queue<A>> {
     if (this.#haveAllChanged) { for (const key of this.#byKey.keys()) this.#changed.add(key) }
     this.#haveAllChanged = false
     for (const key of this.#changed) {

@@ -27,7 +27,7 @@ import { Sender } from "../../node/requests/Sender.ts"
 import * as Background from "../../service/Background.ts"
 import { monotonicMillis } from "../../service/MonotonicTime.ts"
 import * as StoreReads from "../replica/StoreReads.ts"
-import type { Line, Place } from "./WaitQueues.ts"
+import type { Place, Queue } from "./WaitQueues.ts"
 import { WaitQueues } from "./WaitQueues.ts"
 
 /** Maximum number of keys of all waiters together. Further waiters are refused. */
@@ -88,7 +88,7 @@ interface Waiter extends Request {
   cancelTimer: Cancel | undefined
 }
 
-export interface Parts {
+export interface Dependencies {
   readonly node: Pick<Node["Service"], "read" | "status" | "write">
   readonly store: Store
   /** The time of a monotonic clock. */
@@ -113,24 +113,24 @@ const isAboutKey = (answer: Uint8Array): boolean =>
 
 const KEY_ERRORS = ["WRONGTYPE ", "NOGROUP "].map(EncodedReply.error)
 
-/** Waiters in different databases stand in different lines of the same key. */
-const placeOf = ({ database = 0, wait: { keys, line } }: Waiter): Place => ({
+/** Waiters in different databases stand in different queues of the same key. */
+const placeOf = ({ database = 0, wait: { keys, queue } }: Waiter): Place => ({
   keys,
-  line: `${database} ${line}`
+  queue: `${database} ${queue}`
 })
 
 export class Waiters {
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #all = new Set<Waiter>()
-  readonly #lines = new WaitQueues<Waiter>()
+  readonly #queues = new WaitQueues<Waiter>()
   /** In overload, a few pops at a time pass the writes of busy connections. */
   readonly #sender = new Sender("Internal")
   #keyCount = 0
   #arrivals = 0
   /** The waiters up to this arrival have seen all that was acknowledged before they arrived. */
   #confirmed = 0
-  /** The changed lines that are still to be examined. */
-  #examining: Iterator<Line<Waiter>> | undefined
+  /** The changed queues that are still to be examined. */
+  #examining: Iterator<Queue<Waiter>> | undefined
   #isScheduled = false
   #isChecking = false
   #isClosed = false
@@ -139,16 +139,16 @@ export class Waiters {
 
   /** Observes the store only while anyone waits. */
   readonly #observer: Observer = {
-    touched: (key) => this.#lines.changed(key),
+    touched: (key) => this.#queues.changed(key),
     cleared: () => {
-      this.#lines.allChanged()
+      this.#queues.allChanged()
       this.#schedule()
     },
     applied: () => this.#schedule()
   }
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
   get size(): number {
@@ -160,7 +160,7 @@ export class Waiters {
    * once, or as soon as the outcome of a pop or first read in flight is known.
    */
   add(request: Request, answer: Answer): () => void {
-    const { after, store } = this.#parts
+    const { after, store } = this.#deps
     const { keys, runsAtOnce, timeoutMillis } = request.wait
     if (this.#isClosed || this.#keyCount + keys.length > TOTAL_KEYS_LIMIT) {
       answer(this.#isClosed ? STOPPING : OVERLOADED, 0)
@@ -184,11 +184,11 @@ export class Waiters {
     }
     if (waiter.pop === undefined) this.#readFirst(waiter)
     else {
-      const lines = this.#lines.join(waiter, placeOf(waiter))
+      const queues = this.#queues.join(waiter, placeOf(waiter))
       const isRefused = !store.isChanging && this.#hasOtherType(waiter)
       if (runsAtOnce === true || isRefused) this.#serve(waiter)
       else if (store.isChanging) this.#examineAgain(waiter)
-      else for (const line of lines) this.#examine(line)
+      else for (const queue of queues) this.#examine(queue)
       if (waiter.busySinceMillis === undefined) this.#checkTypes(waiter)
     }
     return () => this.#end(waiter, NOTHING)
@@ -201,7 +201,7 @@ export class Waiters {
 
   /** Whether a pop is in flight, or has ended in the last `recentMillis`. */
   hasPopped(recentMillis: number): boolean {
-    return this.#parts.nowMillis() - this.#lastPopEndMillis < recentMillis ||
+    return this.#deps.nowMillis() - this.#lastPopEndMillis < recentMillis ||
       [...this.#all].some(({ busySinceMillis, pop }) => pop && busySinceMillis !== undefined)
   }
 
@@ -211,17 +211,17 @@ export class Waiters {
     this.#endAll(STOPPING)
   }
 
-  #schedule(later = this.#parts.soon): void {
-    if (this.#isScheduled || (this.#examining === undefined && !this.#lines.hasChanges)) return
+  #schedule(later = this.#deps.soon): void {
+    if (this.#isScheduled || (this.#examining === undefined && !this.#queues.hasChanges)) return
     this.#isScheduled = true
     later(() => this.#step())
   }
 
   #step(): void {
     // An entry that is partly applied schedules the next step when it is complete.
-    const { isChanging } = this.#parts.store
+    const { isChanging } = this.#deps.store
     for (let keyCount = 0; !isChanging && keyCount < STEP_KEYS;) {
-      const next = (this.#examining ??= this.#lines.takeChanged()).next()
+      const next = (this.#examining ??= this.#queues.takeChanged()).next()
       if (next.done === true) {
         this.#examining = undefined
         break
@@ -229,14 +229,14 @@ export class Waiters {
       keyCount += this.#examine(next.value)
     }
     this.#isScheduled = false
-    if (!isChanging) this.#schedule(this.#parts.afterIo)
+    if (!isChanging) this.#schedule(this.#deps.afterIo)
   }
 
   /**
    * Serves as many of the oldest waiters as there are items for. Those whose pops are in flight
-   * count among them, and have the line examined again. Returns the number of keys looked at.
+   * count among them, and have the queue examined again. Returns the number of keys looked at.
    */
-  #examine({ key, waiters }: Line<Waiter>): number {
+  #examine({ key, waiters }: Queue<Waiter>): number {
     const [oldest] = waiters
     let spare = oldest?.wait.available(this.#databaseOf(oldest), key) ?? 0
     let keyCount = 1
@@ -250,12 +250,12 @@ export class Waiters {
   }
 
   #examineAgain({ wait }: Waiter): void {
-    for (const key of wait.keys) this.#lines.changed(key)
+    for (const key of wait.keys) this.#queues.changed(key)
     this.#schedule()
   }
 
   #databaseOf({ database = 0 }: Waiter): Database {
-    return this.#parts.store.database(database)
+    return this.#deps.store.database(database)
   }
 
   #hasAny(waiter: Waiter): boolean {
@@ -281,7 +281,7 @@ export class Waiters {
   }
 
   #serve(waiter: Waiter): void {
-    const { node, nowMillis } = this.#parts
+    const { node, nowMillis } = this.#deps
     const words = this.#narrowed(waiter)
     if (waiter.pop === undefined) {
       return this.#finish(waiter, { _tag: "Ready", words: words ?? waiter.words })
@@ -312,7 +312,7 @@ export class Waiters {
 
   /** This node may lag, so only after a linearizable read does it know the types of the keys. */
   #checkTypes(waiter: Waiter): void {
-    this.#parts.node.read((outcome) => {
+    this.#deps.node.read((outcome) => {
       if (!this.#all.has(waiter) || waiter.busySinceMillis !== undefined || !waiter.isNew) return
       if (outcome._tag === "Refused") this.#finish(waiter, outcome)
       else if (this.#hasOtherType(waiter)) this.#serve(waiter)
@@ -322,7 +322,7 @@ export class Waiters {
 
   /** A read must not miss what was acknowledged before it arrived, nor take that for new. */
   #readFirst(waiter: Waiter): void {
-    const { node, nowMillis } = this.#parts
+    const { node, nowMillis } = this.#deps
     const store = this.#databaseOf(waiter)
     const { command: positions, words } = waiter
     waiter.busySinceMillis = nowMillis()
@@ -333,7 +333,7 @@ export class Waiters {
       waiter.words = waiter.wait.pinned?.(store) ?? waiter.words
       waiter.wait = waiter.command.waits?.(waiter.words) ?? waiter.wait
       if (this.#hasAny(waiter) || this.#hasOtherType(waiter)) return this.#serve(waiter)
-      this.#lines.join(waiter, placeOf(waiter))
+      this.#queues.join(waiter, placeOf(waiter))
       this.#waitOn(waiter)
     })
   }
@@ -348,7 +348,7 @@ export class Waiters {
   #timeOut(waiter: Waiter): void {
     waiter.ending ??= NOTHING
     if (waiter.busySinceMillis !== undefined) return
-    const { after, node, store } = this.#parts
+    const { after, node, store } = this.#deps
     waiter.cancelTimer = after(LAST_READ_MILLIS, () => {
       const isSure = waiter.arrival <= this.#confirmed && !store.isChanging && !this.#hasAny(waiter)
       if (isSure) this.#end(waiter, NOTHING)
@@ -365,15 +365,15 @@ export class Waiters {
   #checkLater(): void {
     if (this.#isChecking || this.size === 0) return
     this.#isChecking = true
-    this.#parts.after(CHECK_MILLIS, () => {
+    this.#deps.after(CHECK_MILLIS, () => {
       const arrivals = this.#arrivals
       this.#isChecking = this.size > 0
       if (!this.#isChecking) return
-      this.#parts.node.read((outcome) => {
+      this.#deps.node.read((outcome) => {
         if (outcome._tag === "Readable") this.#confirmed = arrivals
         else if (outcome.reason !== "Overloaded") this.#endAll(outcome, arrivals)
         // Without a leader, other reads can keep the queue full for ever.
-        else if (this.#parts.node.status().leader === undefined) this.#endAll(NO_LEADER, arrivals)
+        else if (this.#deps.node.status().leader === undefined) this.#endAll(NO_LEADER, arrivals)
         this.#isChecking = false
         this.#checkLater()
       })
@@ -391,11 +391,11 @@ export class Waiters {
 
   #finish(waiter: Waiter, outcome: Outcome): void {
     if (!this.#all.delete(waiter)) return
-    const { nowMillis, store } = this.#parts
+    const { nowMillis, store } = this.#deps
     const { answer, busySinceMillis, cancelTimer, wait } = waiter
     cancelTimer?.()
     this.#keyCount -= wait.keys.length
-    this.#lines.leave(waiter, placeOf(waiter))
+    this.#queues.leave(waiter, placeOf(waiter))
     // What it has not taken is there for the next waiter.
     this.#examineAgain(waiter)
     if (this.size === 0) store.observers.delete(this.#observer)
@@ -408,7 +408,7 @@ export class Waiters {
  * by default a background task of the scheduler.
  */
 export const make = (
-  node: Parts["node"],
+  node: Dependencies["node"],
   store: Store,
   afterIo?: AfterIo
 ): Effect.Effect<Waiters, never, Scope.Scope> =>

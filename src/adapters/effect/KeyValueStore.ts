@@ -84,6 +84,6 @@ export const layerKeyValueStore = (
       : NO_OPTIONS
     if (message !== undefined) return yield* new Invalid({ message })
     const upstream = yield* Effect.promise(loadKeyValueStore)
-    const store = makeStore(upstream, yield* AdapterService.patient, options.prefix)
+    const store = makeStore(upstream, yield* AdapterService.withoutFailFast, options.prefix)
     return Layer.succeed(upstream.KeyValueStore, store)
   }))

@@ -175,7 +175,7 @@ const hasEndedBefore = (entityType: string, millis: number) => (request: Request
 export const makeEncoded = (
   { keepFinished = "1 day", prefix }: MessageStoreOptions
 ): Effect.Effect<MessageStorage.Encoded, never, RaftCache.RaftCache> =>
-  Effect.map(AdapterService.patient, (cache) => {
+  Effect.map(AdapterService.withoutFailFast, (cache) => {
     const table = StoredRequest.tableOf(prefix)
     const inbox = MessageInbox.make(table.requests)
     const update = change(table, Durations.toMillis(keepFinished))
@@ -263,12 +263,15 @@ export const layerMessageStorage = (
     MessageStorage.MessageStorage,
     Effect.gen(function*() {
       const checked = yield* Options.check("layerMessageStorage", options, "keepFinished")
-      const patiently = Effect.provideServiceEffect(RaftCache.RaftCache, AdapterService.patient)
-      yield* patiently(PrefixMark.ensure(checked.prefix))
+      const withoutFailFast = Effect.provideServiceEffect(
+        RaftCache.RaftCache,
+        AdapterService.withoutFailFast
+      )
+      yield* withoutFailFast(PrefixMark.ensure(checked.prefix))
       yield* WorkflowRetention.run(
         StoredRequest.tableOf(checked.prefix),
         checked.keepFinished ?? Infinity
-      ).pipe(patiently, Effect.forkScoped)
+      ).pipe(withoutFailFast, Effect.forkScoped)
       const storage = yield* MessageStorage.makeEncoded(yield* makeEncoded(checked))
       return MessageStorage.MessageStorage.of({
         ...storage,

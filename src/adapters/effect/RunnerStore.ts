@@ -84,7 +84,7 @@ export const layerRunnerStorage = (
   Layer.effect(
     RunnerStorage.RunnerStorage,
     Effect.gen(function*() {
-      const cache = yield* AdapterService.patient
+      const cache = yield* AdapterService.withoutFailFast
       const { prefix, shardLockExpiration: ttl = "35 seconds" } = yield* Options.check(
         "layerRunnerStorage",
         options,

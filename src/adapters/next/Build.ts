@@ -4,8 +4,8 @@
  */
 import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { wallMillis } from "./Births.ts"
 import type { CacheControl, IncrementalClass } from "./Internals.ts"
+import { wallMillis } from "./StartTimes.ts"
 
 export interface Build {
   /** Differs between builds, also if `generateBuildId` does not. */

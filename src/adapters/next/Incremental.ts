@@ -1,6 +1,5 @@
 /** The option `cacheHandler` of Next.js: pages, `fetch`, `unstable_cache` and images. */
-import type { Ticket } from "../../api/Shelf.ts"
-import { wallMillis } from "./Births.ts"
+import type { Ticket } from "../../api/ManualCache.ts"
 import * as Builds from "./Build.ts"
 import type { Connection } from "./Connection.ts"
 import type { Fields } from "./Entries.ts"
@@ -18,6 +17,7 @@ import type {
 import type { Prerender } from "./Prerenders.ts"
 import { millisOf, Prerenders, tagsOf } from "./Prerenders.ts"
 import { afterData, afterPage, onResponse } from "./Responses.ts"
+import { wallMillis } from "./StartTimes.ts"
 import type { Found, Store, Wanted } from "./Store.ts"
 
 /** Pages differ between builds. Data and images do not. */
@@ -83,14 +83,18 @@ interface Visit {
 const NO_NEXT = "the package next cannot be loaded from raftcache/next. Install both side by side"
 
 /** What the handlers of an instance share. */
-interface Parts {
+interface Dependencies {
   readonly connection: Connection
   readonly internals: Internals
   readonly build: Builds.Build
   readonly prerenders: Prerenders
 }
 
-const partsOf = (connection: Connection, internals: Internals, serverDistDir: string): Parts => {
+const depsOf = (
+  connection: Connection,
+  internals: Internals,
+  serverDistDir: string
+): Dependencies => {
   const build = Builds.read(serverDistDir)
   connection.keep(build.name)
   return { connection, internals, build, prerenders: new Prerenders(build, connection) }
@@ -103,18 +107,18 @@ export const classOf = (
   serverDistDir?: string
 ): IncrementalClass => {
   // Whether this is a first deployment shows at the start, which may be long before a request.
-  let parts = internals && serverDistDir ? partsOf(connection, internals, serverDistDir) : undefined
+  let deps = internals && serverDistDir ? depsOf(connection, internals, serverDistDir) : undefined
   return class extends Incremental {
     constructor(context: HandlerContext) {
       if (internals === undefined) throw new Error(NO_NEXT)
-      super(parts ??= partsOf(connection, internals, context.serverDistDir!), context)
+      super(deps ??= depsOf(connection, internals, context.serverDistDir!), context)
     }
   }
 }
 
 /** Next.js makes one for each request, so a `set` belongs to the `get` of the same object. */
 class Incremental implements IncrementalHandler {
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #disk: IncrementalHandler
   readonly #headers: object | undefined
   readonly #asked = new Map<string, Asked>()
@@ -123,15 +127,15 @@ class Incremental implements IncrementalHandler {
   #beganMillis: number
   #hasLooked = false
 
-  constructor(parts: Parts, context: HandlerContext) {
-    this.#parts = parts
-    this.#disk = new parts.internals.FileSystemCache({ ...context, flushToDisk: false })
+  constructor(deps: Dependencies, context: HandlerContext) {
+    this.#deps = deps
+    this.#disk = new deps.internals.FileSystemCache({ ...context, flushToDisk: false })
     this.#headers = context._requestHeaders
-    this.#beganMillis = parts.connection.store?.births.now() ?? 0
+    this.#beganMillis = deps.connection.store?.startTimes.now() ?? 0
   }
 
   async get(key: string, context: GetContext): Promise<Cached | null> {
-    const { build, connection, internals } = this.#parts
+    const { build, connection, internals } = this.#deps
     const { kind, softTags = [], tags = [] } = context
     const store = await connection.storeSoon()
     if (!(kind in SHARED)) return await this.#getPage(store, key, context)
@@ -151,7 +155,7 @@ class Incremental implements IncrementalHandler {
     const name = this.#nameOf(kind, key)
     const visit = this.#visits.get(name)
     if (visit !== undefined && !await this.#accept(visit, value)) return
-    const { store } = this.#parts.connection
+    const { store } = this.#deps.connection
     if (store === undefined) return
     const asked = this.#asked.get(name)
     const ticket = asked?.ticket
@@ -159,7 +163,7 @@ class Incremental implements IncrementalHandler {
     const { cacheControl, fetchCache } = context
     const life: Partial<CacheControl> = fetchCache ? value! : cacheControl ?? {}
     const longestMillis = statusOf(value) === NOT_FOUND ? NOT_FOUND_MILLIS : Infinity
-    const nowMillis = store.births.now()
+    const nowMillis = store.startTimes.now()
     await store.save(name, {
       // One handler serves all images, and no tag invalidates them.
       beganMillis: kind === "IMAGE" ? nowMillis : asked?.atMillis ?? this.#beganMillis,
@@ -174,13 +178,13 @@ class Incremental implements IncrementalHandler {
   }
 
   revalidateTag(tags: string | ReadonlyArray<string>, durations?: Durations): Promise<void> {
-    return this.#parts.connection.invalidate([tags].flat(), graceOf(durations))
+    return this.#deps.connection.invalidate([tags].flat(), graceOf(durations))
   }
 
   resetRequestCache(): void {}
 
   #nameOf(kind: string, key: string): string {
-    return `${SHARED[kind] ?? `page:${this.#parts.build.name}`}:${key}`
+    return `${SHARED[kind] ?? `page:${this.#deps.build.name}`}:${key}`
   }
 
   #isOnDemand(): boolean {
@@ -192,7 +196,7 @@ class Incremental implements IncrementalHandler {
     key: string,
     context: GetContext
   ): Promise<Cached | null> {
-    const { build, connection, prerenders } = this.#parts
+    const { build, connection, prerenders } = this.#deps
     const [name, peeks] = [this.#nameOf(context.kind, key), isPeek(context, this.#headers)]
     let read: Promise<Prerender | undefined> | undefined
     const find = () => read ??= prerenders.find(this.#disk, key, context)
@@ -218,7 +222,7 @@ class Incremental implements IncrementalHandler {
 
   /** Returns whether the value is to be stored. It then replaces the page of the build. */
   async #accept(visit: Visit, value: Fields | null): Promise<boolean> {
-    const [{ built, found }, { prerenders }] = [visit, this.#parts]
+    const [{ built, found }, { prerenders }] = [visit, this.#deps]
     if (built === undefined) return true
     // After a render has failed, Next.js sets what it was given.
     const isRetained = value === (built.fields ?? NO_PAGE)
@@ -238,18 +242,18 @@ class Incremental implements IncrementalHandler {
     const name = this.#nameOf(kind, key)
     const hasTicket = this.#asked.get(name)?.ticket !== undefined
     const found = await store.lookUp(name, hasTicket ? { ...wanted, claims: "Never" } : wanted)
-    const atMillis = store.births.now()
+    const atMillis = store.startTimes.now()
     if (!this.#hasLooked && !(kind in SHARED)) this.#beganMillis = atMillis
     this.#hasLooked = true
     const { entry, revision, ticket } = found
-    if (revision !== undefined) void this.#parts.prerenders.tell()
+    if (revision !== undefined) void this.#deps.prerenders.tell()
     if (kind === "IMAGE" || (entry !== undefined && ticket === undefined)) return found
     const asked = this.#asked.getOrInsert(name, { atMillis, ticket: undefined })
     if (ticket === undefined) return found
     asked.ticket = ticket
     // A stale value is replaced after the response, and so is the stale data of a stale page.
     if (found.isStale === true) return found
-    if (kind === "FETCH") afterData(this.#parts.internals, ticket.release)
+    if (kind === "FETCH") afterData(this.#deps.internals, ticket.release)
     else afterPage(this.#headers, ticket.release)
     return found
   }

@@ -2,12 +2,12 @@
  * Decides when a page of the build counts (docs/adr/0047-next.md). Its file is always there, so it
  * must not come back when a newer page is evicted or cannot be stored.
  */
-import { wallMillis } from "./Births.ts"
 import type { Build } from "./Build.ts"
 import type { Connection } from "./Connection.ts"
 import type { Fields } from "./Entries.ts"
 import type { GetContext, IncrementalHandler } from "./Internals.ts"
 import { PATH_TAG } from "./Paths.ts"
+import { wallMillis } from "./StartTimes.ts"
 import type { Found, Seed } from "./Store.ts"
 
 /** A page whose render has failed is tried again after this time, in the background. */

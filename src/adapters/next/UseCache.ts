@@ -1,5 +1,5 @@
 /** The option `cacheHandlers` of Next.js, for `"use cache"`. */
-import type { Ticket } from "../../api/Shelf.ts"
+import type { Ticket } from "../../api/ManualCache.ts"
 import type { Connection } from "./Connection.ts"
 import { graceOf } from "./Incremental.ts"
 import type { UseCacheEntry, UseCacheHandler } from "./Internals.ts"
@@ -33,10 +33,10 @@ export const make = (connection: Connection, isCaching: () => boolean): UseCache
   const save = async (store: Store, key: string, entry: UseCacheEntry): Promise<void> => {
     const { tags, timestamp: beganMillis, value, ...about } = entry
     // Until `set` has ended, a later render can join this computation without asking the handler.
-    const birth = store.births.of(beganMillis, tags)
-    store.births.share(birth, tags)
+    const startTime = store.startTimes.of(beganMillis, tags)
+    store.startTimes.share(startTime, tags)
     const bytes = new Uint8Array(await new Response(value).arrayBuffer())
-    store.births.share(birth, tags)
+    store.startTimes.share(startTime, tags)
     // So `set` does not wait for the cluster. A `get` meanwhile waits for the ticket.
     void store.save(`use:${key}`, {
       beganMillis,
@@ -58,7 +58,7 @@ export const make = (connection: Connection, isCaching: () => boolean): UseCache
       }
       if (entry === undefined) return undefined
       const stale = ticket === undefined
-        ? { timestamp: store!.births.now() }
+        ? { timestamp: store!.startTimes.now() }
         : { revalidate: STALE }
       const value = streamOf(entry.fields!["bytes"] as Uint8Array)
       return { ...entry.about, ...isStale && stale, tags: entry.tags, value } as UseCacheEntry

@@ -126,7 +126,7 @@ const makeConverter = <A>(
 
 type Converter<A> = ReturnType<typeof makeConverter<A>>
 
-/** `toStored` converts the schemas of an entrance. Wrong options are left to be refused. */
+/** `toStored` converts the schemas of an entry point. Wrong options are left to be refused. */
 export const converterOf = <A, S>(
   toStored: (schema: S) => StoredJson.Schema<A>,
   schema: S,

@@ -15,8 +15,8 @@ export interface Blocking {
   readonly idsAt?: number
   /** For XREADGROUP. */
   readonly group?: Uint8Array | undefined
-  /** Equal for commands that compete for the same items. XREAD takes none, and has no line. */
-  readonly line: string | undefined
+  /** Equal for commands that compete for the same items. XREAD takes none, and has no queue. */
+  readonly queue: string | undefined
   /** The command that puts its items back. Without one, they are still in the cluster. */
   readonly undo?: "LPUSH" | "RPUSH" | "ZADD" | undefined
 }
@@ -27,7 +27,7 @@ const ARGUMENTS: Readonly<Record<string, number>> = { GROUP: 2, COUNT: 1, BLOCK:
 const textAt = (words: Words, at: number): string =>
   words[at] === undefined ? "" : keyAt(words, at).toUpperCase()
 
-const lineOf = (names: Words): string => JSON.stringify(names.map((_, at) => keyAt(names, at)))
+const queueOf = (names: Words): string => JSON.stringify(names.map((_, at) => keyAt(names, at)))
 
 /** A key or a group may have the name `BLOCK`, too. */
 const ofStreams = (words: Words): Blocking | undefined => {
@@ -43,8 +43,8 @@ const ofStreams = (words: Words): Blocking | undefined => {
   const idsAt = (words.length + at) / 2
   if (Number.isNaN(timeoutMillis) || !Number.isInteger(idsAt)) return undefined
   const keys = words.slice(at, idsAt)
-  const line = group && `group ${lineOf([group, ...keys])}`
-  return { timeoutMillis, keys, type: "stream", idsAt, group, line }
+  const queue = group && `group ${queueOf([group, ...keys])}`
+  return { timeoutMillis, keys, type: "stream", idsAt, group, queue }
 }
 
 /** Undefined if the command does not block. `name` is in capitals. */
@@ -52,7 +52,7 @@ export const parse = (name: string, words: Words): Blocking | undefined => {
   const pop = (keys: Words, secondsAt: number, undo?: Blocking["undo"]): Blocking => {
     const type = undo === "ZADD" ? "zset" : "list"
     const timeoutMillis = Number(textAt(words, secondsAt)) * 1000
-    return { timeoutMillis, keys, type, line: `${type} ${lineOf(keys)}`, undo }
+    return { timeoutMillis, keys, type, queue: `${type} ${queueOf(keys)}`, undo }
   }
   switch (name) {
     case "BLPOP":

@@ -13,12 +13,12 @@ import * as Lifetime from "../requests/Lifetime.ts"
 import * as Requests from "../requests/Requests.ts"
 import * as NodeService from "./NodeService.ts"
 
-export interface Parts extends Pick<Backend.Backend, "access" | "hasLeader"> {
+export interface Dependencies extends Pick<Backend.Backend, "access" | "hasLeader"> {
   readonly node: Pick<Node["Service"], "changeMembers" | "status">
 }
 
 export const layer = (
-  { access, hasLeader, node }: Parts,
+  { access, hasLeader, node }: Dependencies,
   valid: NodeOptions.Valid
 ): Layer.Layer<RaftCache> =>
   Layer.effect(

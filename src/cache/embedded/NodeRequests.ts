@@ -70,7 +70,7 @@ export const make = (
       fetchNow: (query, mode) => NodeAccess.fetchNow(node, store, query, mode),
       look: (ask, ...given) => look(node, use, ask, store.overdue)(...given),
       finish: (steps, done) => NodeAccess.finish(node, steps, done),
-      replyTo: (words, logged) => store.headcount.replyTo(words, logged)
+      replyTo: (words, logged) => store.subscriberCounts.replyTo(words, logged)
     },
     hasLeader: () => node.state().leader !== undefined,
     awaitsStart: true

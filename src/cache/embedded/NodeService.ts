@@ -105,7 +105,7 @@ export const layer = (
       const store = yield* LocalStore.LocalStore
       // A simulated node has no endpoints.
       const endpoints = yield* Effect.serviceOption(Endpoints)
-      if (Option.isSome(endpoints)) store.headcount.join(endpoints.value.subscriptions)
+      if (Option.isSome(endpoints)) store.subscriberCounts.join(endpoints.value.subscriptions)
       const requests = yield* NodeRequests.make(node, store, settings, yield* clock)
       const monitor = yield* Monitor.current
       const cache = RaftCache.of({

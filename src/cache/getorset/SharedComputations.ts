@@ -21,8 +21,8 @@ import * as Wakeups from "../../access/Wakeups.ts"
 import type { Key } from "../../contract/Key.ts"
 import type { Mode } from "../../contract/LeaseCommand.ts"
 import * as LeaseNames from "../../contract/LeaseNames.ts"
-import type { Mishap } from "../cached/loader/Mishap.ts"
-import { SLOW_REFRESH } from "../cached/loader/Mishap.ts"
+import type { BackgroundError } from "../cached/loader/BackgroundError.ts"
+import { SLOW_REFRESH } from "../cached/loader/BackgroundError.ts"
 import type { Refreshes } from "../cached/loader/Refreshes.ts"
 import { FROZEN } from "../cached/loader/Refreshes.ts"
 import type { LeaseKeeper } from "../locks/LeaseKeeper.ts"
@@ -63,7 +63,7 @@ export interface Work<A, E, R> {
   /** The error of a client that may not claim the key, and so could never store a value. */
   readonly rejected?: (rejected: Rejected) => E
   /** Receives the errors that no caller sees. */
-  readonly report?: (mishap: Mishap, cause: Cause.Cause<unknown>) => Effect.Effect<void>
+  readonly report?: (kind: BackgroundError, cause: Cause.Cause<unknown>) => Effect.Effect<void>
   /** Converts the text that another caller has computed to a value for this caller. */
   readonly decode: (text: string) => A
   /** How long a caller waits for another caller's result before it is overdue. */
@@ -331,8 +331,12 @@ export class SharedComputations {
   }
 }
 
-const report = <A, E, R>(work: Work<A, E, R>, mishap: Mishap, why: string): Effect.Effect<void> =>
-  Effect.suspend(() => work.report?.(mishap, Cause.fail(new Error(why))) ?? Effect.void)
+const report = <A, E, R>(
+  work: Work<A, E, R>,
+  kind: BackgroundError,
+  why: string
+): Effect.Effect<void> =>
+  Effect.suspend(() => work.report?.(kind, Cause.fail(new Error(why))) ?? Effect.void)
 
 const UNANSWERED: Refusal = {
   _tag: "Failed",

@@ -84,7 +84,11 @@ export const changes = (
     const index = yield* CurrentStart
     if (index === undefined) yield* intake.check
     const now: Start = index === undefined ? { _tag: "Now" } : { _tag: "After", index }
-    const opened = open(FailFast.patient(requests), checked, after === undefined ? now : position)
+    const opened = open(
+      FailFast.withoutFailFast(requests),
+      checked,
+      after === undefined ? now : position
+    )
     return Stream.unwrap(Effect.map(opened, (feed) => chunksOf(requests, feed))).pipe(
       Stream.catch((error) => Stream.fromEffectDrain<void, ReadError, never>(intake.end ?? error))
     )

@@ -79,7 +79,7 @@ export const deletePrefix = (prefix: string): Effect.Effect<number, WriteError, 
       ({ end }) => Effect.sync(end)
     )
     if (deleted === 0 && prefix.endsWith("*")) {
-      yield* requests.loading.mishaps.warnOnce("star", STAR)
+      yield* requests.loading.warnings.warnOnce("star", STAR)
     }
     return deleted
   })

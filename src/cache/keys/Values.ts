@@ -131,7 +131,7 @@ export const getAndTouch: (
  * serve requests. For the readiness check of an application.
  */
 export const ready: Effect.Effect<void, Unavailable, RaftCache> = Effect.flatMap(
-  Effect.map(Requests.ofService, FailFast.patient),
+  Effect.map(Requests.ofService, FailFast.withoutFailFast),
   ({ read }) =>
     read({ _tag: "Fetch", keys: [], purpose: "Peek" }, "linearizable").pipe(
       Effect.catchTag("Invalid", Effect.die),

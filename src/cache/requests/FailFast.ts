@@ -1,6 +1,6 @@
 /**
  * The option `failFast` of a client: a gate that refuses requests in a known outage. Whatever must
- * still wait for the cluster uses the *patient* requests.
+ * still wait for the cluster uses the requests `withoutFailFast`.
  */
 import type { Client } from "../../connect/client/Client.ts"
 import type { ReadMode } from "../../node/Node.ts"
@@ -10,18 +10,19 @@ import { behind } from "./Requests.ts"
 /** A write needs a leader, like a read in this mode. */
 export const WRITE: ReadMode = "linearizable"
 
-export const wrap = (patient: Requests, outage: Client["outage"]): Requests =>
+export const wrap = (withoutFailFast: Requests, outage: Client["outage"]): Requests =>
   behind(
-    { ...patient, patient },
+    { ...withoutFailFast, withoutFailFast },
     {
       refusal: outage,
       write: (send) => (command, answer, watched) => {
         const refusal = outage(WRITE)
         if (refusal === undefined) return send(command, answer, watched)
-        patient.scheduler.turns.first(() => answer(refusal))
+        withoutFailFast.scheduler.turns.first(() => answer(refusal))
         return () => refusal
       }
     }
   )
 
-export const patient = (requests: Requests): Requests => requests.patient ?? requests
+export const withoutFailFast = (requests: Requests): Requests =>
+  requests.withoutFailFast ?? requests

@@ -6,25 +6,25 @@ interface Alarm {
   readonly work: () => void
 }
 
-export interface Parts {
+export interface Dependencies {
   readonly nowMillis: () => number
   readonly sleep: (millis: number, work: () => void) => Cancel
 }
 
 export class Alarms {
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   /** Alarms with the same delay are due in the order in which they were set. */
   readonly #byDelay = new Map<number, Set<Alarm>>()
   #armedFor = Infinity
   #disarm: Cancel | undefined
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
   /** `work` must not throw. */
   after(millis: number, work: () => void): Cancel {
-    const alarm = { atMillis: this.#parts.nowMillis() + millis, work }
+    const alarm = { atMillis: this.#deps.nowMillis() + millis, work }
     const alarms = this.#byDelay.getOrInsertComputed(millis, () => new Set()).add(alarm)
     this.#arm(alarm.atMillis)
     return () => {
@@ -45,12 +45,12 @@ export class Alarms {
     if (atMillis >= this.#armedFor) return
     this.#armedFor = atMillis
     this.#disarm?.()
-    this.#disarm = this.#parts.sleep(Math.max(0, atMillis - this.#parts.nowMillis()), this.#ring)
+    this.#disarm = this.#deps.sleep(Math.max(0, atMillis - this.#deps.nowMillis()), this.#ring)
   }
 
   readonly #ring = (): void => {
     // A test may have faked the timers, and not the time.
-    const nowMillis = Math.max(this.#armedFor, this.#parts.nowMillis())
+    const nowMillis = Math.max(this.#armedFor, this.#deps.nowMillis())
     const due: Array<Alarm> = []
     let nextMillis = Infinity
     for (const [millis, alarms] of this.#byDelay) {

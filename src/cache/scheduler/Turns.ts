@@ -21,22 +21,22 @@ const STANDSTILL_TURNS = 256
 
 type Task = () => void
 
-export interface Parts {
+export interface Dependencies {
   readonly afterIo: AfterIo
   readonly nowMillis: () => number
   readonly sleep: (millis: number, work: () => void) => void
 }
 
 export class Turns {
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #lookups = new Queue<Task>()
   readonly #loads = new Queue<Task>()
   #isDue = false
   #lastMillis = 0
   #turnsSince = 0
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
   /** For the work of lookups, so that hits never queue behind misses. */
@@ -54,12 +54,12 @@ export class Turns {
   #schedule(): void {
     if (this.#isDue) return
     this.#isDue = true
-    if (this.#turnsSince < STANDSTILL_TURNS) this.#parts.afterIo(this.#turn)
-    else this.#parts.sleep(1, this.#turn)
+    if (this.#turnsSince < STANDSTILL_TURNS) this.#deps.afterIo(this.#turn)
+    else this.#deps.sleep(1, this.#turn)
   }
 
   readonly #turn = (): void => {
-    const nowMillis = this.#parts.nowMillis()
+    const nowMillis = this.#deps.nowMillis()
     this.#turnsSince = nowMillis === this.#lastMillis ? this.#turnsSince + 1 : 0
     this.#lastMillis = nowMillis
     try {
@@ -77,7 +77,7 @@ export class Turns {
       const task = queue.take()
       if (task === undefined) break
       task()
-      nowMillis = this.#parts.nowMillis()
+      nowMillis = this.#deps.nowMillis()
     }
     return nowMillis
   }

@@ -68,13 +68,13 @@ interface Attempt {
 
 type Batch = ReadonlyMap<Caller, Step>
 
-/** A line is `Idle` between two attempts. After a conflict, `Reading` first waits for its turn. */
+/** A queue is `Idle` between two attempts. After a conflict, `Reading` first waits for its turn. */
 type State =
   | { readonly phase: "Idle" | "Ended"; readonly attempt?: never }
   | { readonly phase: "Reading" | "Changing"; readonly attempt: Attempt }
   | { readonly phase: "Writing"; readonly attempt: Attempt; readonly batch: Batch }
 
-/** The phases that may follow each phase. So a line has at most one attempt, with one write. */
+/** The phases that may follow each phase. So a queue has at most one attempt, with one write. */
 const NEXT: Readonly<Record<State["phase"], ReadonlyArray<State["phase"]>>> = {
   Idle: ["Reading", "Ended"],
   Reading: ["Changing", "Idle"],
@@ -83,10 +83,10 @@ const NEXT: Readonly<Record<State["phase"], ReadonlyArray<State["phase"]>>> = {
   Ended: []
 }
 
-const bug = (breach: string): Error => new Error(`a bug in raftcache: a line of modify ${breach}`)
+const bug = (breach: string): Error => new Error(`a bug in raftcache: a queue of modify ${breach}`)
 
 /** The callers that wait for one key. */
-export class Line {
+export class ModifyQueue {
   readonly #requests: Requests.Requests
   readonly #key: Key
   readonly #unwatch: Cancel
@@ -125,7 +125,7 @@ export class Line {
     this.#state = state
     if (to !== "Ended") return
     this.#unwatch()
-    this.#requests.modifyLines.delete(this.#key)
+    this.#requests.modifyQueues.delete(this.#key)
   }
 
   /** Begins an attempt for the callers that are there, or for those of one that has conflicted. */
@@ -265,13 +265,13 @@ export class Line {
 }
 
 const join = (requests: Requests.Requests, key: Key, caller: Caller): Pending<WriteError> => {
-  const { backend: { local }, gate, lifetime, modifyLines: lines, scheduler } = requests
+  const { backend: { local }, gate, lifetime, modifyQueues: queues, scheduler } = requests
   const refusal = lifetime.end ? { reason: "Stopping" as const } : gate.refusal(caller.mode)
   if (refusal !== undefined) {
     scheduler.afterIo(() => caller.fail(CacheError.unavailable(refusal)))
     return { cancel: () => {}, late: () => Senders.late(local?.node) }
   }
-  return lines.getOrInsertComputed(key, () => new Line(requests, key)).add(caller)
+  return queues.getOrInsertComputed(key, () => new ModifyQueue(requests, key)).add(caller)
 }
 
 /** Replaces the value of a key, and keeps its TTL. `change` runs in the context of the caller. */

@@ -24,7 +24,7 @@ import * as Routes from "./Routes.ts"
 export const CONNECTIONS_LIMIT = 64
 
 /** How long a connection may be silent, or take to send its request. */
-const PATIENCE_MILLIS = 10_000
+const TIMEOUT_MILLIS = 10_000
 
 export class HttpPortError extends Data.TaggedError("HttpPortError")<{
   readonly message: string
@@ -99,9 +99,9 @@ export const open = (address: Endpoint): Effect.Effect<HttpPort, HttpPortError, 
     const handler = yield* NodeHttpServer.makeHandler(yield* Routes.make(() => running), {
       scope: yield* Effect.scope
     })
-    const server = Http.createServer({ requestTimeout: PATIENCE_MILLIS }, handler)
+    const server = Http.createServer({ requestTimeout: TIMEOUT_MILLIS }, handler)
     limitConnections(server)
-    server.timeout = PATIENCE_MILLIS
+    server.timeout = TIMEOUT_MILLIS
     yield* Effect.mapError(TakenPort.refuse(address), (cause) => cannotListen(address, cause))
     const bound = yield* listen(server, address)
     yield* Effect.logInfo(`this node serves HTTP at http://${Members.formatAddress(bound)}`)

@@ -10,7 +10,7 @@ import * as Command from "../../contract/Command.ts"
 import { nodeLimits } from "../../raft/Limits.ts"
 import type { Application, Machine, Request } from "../../sim/Application.ts"
 import { application as cache } from "../../sim/cache/CacheApplication.ts"
-import * as Dice from "../../sim/engine/Dice.ts"
+import * as Rng from "../../sim/engine/Rng.ts"
 import type { Operation, Scenario } from "../../sim/faults/Scenario.ts"
 import type { Report } from "../../sim/report/Report.ts"
 import * as Simulation from "../../sim/Simulation.ts"
@@ -79,9 +79,9 @@ const MILLI_MICROS = 1_000
  * prevents that: with it, the simulator makes no random choices.
  */
 const calmScenario = (seed: number, nodes: number): Scenario => {
-  const dice = Dice.make(seed, "demo")
+  const rng = Rng.make(seed, "demo")
   const noDelay = { leastMicros: 0, meanMicros: 0 }
-  const linkMillis = dice.between(1, 5)
+  const linkMillis = rng.between(1, 5)
   return {
     seed,
     nodes,
@@ -90,7 +90,7 @@ const calmScenario = (seed: number, nodes: number): Scenario => {
     schedule: { _tag: "Fifo" },
     granularityMicros: 1,
     windowMicros: 0,
-    electionTimeoutMillis: 10 * dice.between(25, 35),
+    electionTimeoutMillis: 10 * rng.between(25, 35),
     heartbeatMillis: 50,
     requestTimeoutMillis: 1_000,
     limits: nodeLimits(MemoryShares.ample),

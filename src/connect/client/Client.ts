@@ -14,10 +14,10 @@ import { ClientNetwork } from "../../service/ClientNetwork.ts"
 import { monotonicMillis } from "../../service/MonotonicTime.ts"
 import type { ClientLimits } from "../Limits.ts"
 import type { NearCache } from "./NearCache.ts"
-import type { Near, Parts } from "./Session.ts"
+import type { Dependencies, Near } from "./Session.ts"
 import { Session } from "./Session.ts"
 
-export interface Settings extends Pick<Parts, "failFast" | "keepsRow" | "used"> {
+export interface Settings extends Pick<Dependencies, "failFast" | "keepsRow" | "used"> {
   /** The time after which a request fails, however many nodes it has tried. */
   readonly requestTimeoutMillis: number
   /** How long the cluster keeps the row of this client while it neither writes nor has leases. */
@@ -27,7 +27,7 @@ export interface Settings extends Pick<Parts, "failFast" | "keepsRow" | "used"> 
   /** The source of secrets. The default is derived from Effect's `Random`, and can be guessed. */
   readonly randomBytes?: ((length: number) => Uint8Array) | undefined
   /** Runs work after the callbacks of readable sockets. A simulation may use Effect's scheduler. */
-  readonly afterIo?: Parts["afterIo"] | undefined
+  readonly afterIo?: Dependencies["afterIo"] | undefined
   readonly limits?: ClientLimits | undefined
   readonly near?: Omit<Near, "wallMillis"> | undefined
 }

@@ -10,7 +10,7 @@ import * as EncodedReply from "../../contract/replies/EncodedReply.ts"
 import type { Connection } from "./Connection.ts"
 import type { Failover } from "./Failover.ts"
 
-export interface Parts {
+export interface Dependencies {
   readonly failover: Pick<Failover, "seen" | "welcome">
   readonly idleMillis: number
   /** Returns `SECRET_BYTES` random bytes, as Latin-1. */
@@ -22,7 +22,7 @@ export interface Parts {
 }
 
 export class Registration {
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   #row: Credentials & { readonly history: string } | undefined
   /** Whether the current connection has been asked for a row. */
   #isOpening = false
@@ -30,8 +30,8 @@ export class Registration {
   #needsWatch = false
   #watch: { readonly cancel: Cancel; isCurrent: boolean } | undefined
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
   get row(): Credentials | undefined {
@@ -40,7 +40,7 @@ export class Registration {
 
   /** Whether the row is of another history than the connected node. */
   get isForeign(): boolean {
-    return this.#row !== undefined && this.#row.history !== this.#parts.failover.welcome?.history
+    return this.#row !== undefined && this.#row.history !== this.#deps.failover.welcome?.history
   }
 
   addWatcher(watcher: LeaseWatcher): Cancel {
@@ -71,7 +71,7 @@ export class Registration {
   /** Watches the leases of the row, if it has ever taken one. */
   watch(connection: Connection): void {
     if (this.#row === undefined || !this.#needsWatch || this.#watch !== undefined) return
-    const { advanced, failover: { seen } } = this.#parts
+    const { advanced, failover: { seen } } = this.#deps
     const watch = { cancel: () => connection.cancel(id), isCurrent: false }
     const asked = { _tag: "WatchLeases", process: this.#row.client, seen } as const
     const id = connection.stream(asked, (told, index) => {
@@ -110,8 +110,8 @@ export class Registration {
   #open(connection: Connection): void {
     if (this.#isOpening) return
     this.#isOpening = true
-    const { advanced, idleMillis, refused } = this.#parts
-    const secret = this.#parts.secret()
+    const { advanced, idleMillis, refused } = this.#deps
+    const secret = this.#deps.secret()
     const command = ClientCommand.encode({ _tag: "OpenClient", secret, idleMillis })
     const fail = (failure: Failure): void => {
       this.#isOpening = false

@@ -17,9 +17,9 @@ export interface Wait {
   readonly keys: ReadonlyArray<Key>
   /**
    * Names what it waits for in a key, such as "list" or "group workers". Requests with the same
-   * `line` have the same `available`, and are served in the order of their arrival.
+   * `queue` have the same `available`, and are served in the order of their arrival.
    */
-  readonly line: string
+  readonly queue: string
   /**
    * How many items of the key the command could return now; `Infinity` if the wait must end with an
    * error. Must be quick and have no side effects. It must be 0 exactly if the command would find
@@ -56,7 +56,7 @@ export const forItems = (
 ): Wait => ({
   timeoutMillis,
   keys,
-  line: name,
+  queue: name,
   typeCode: code,
   takes,
   available: (store, key) => {

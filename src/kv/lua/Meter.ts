@@ -22,8 +22,8 @@ const LARGE_BITS = 20
 export class Meter {
   readonly limit: number
   spent = 0
-  /** Work that `limit` ignores, because the count that it applies to is fixed (`surcharge`). */
-  surcharged = 0
+  /** Work that `limit` ignores, because the count that it applies to is fixed (`adjust`). */
+  adjustment = 0
   /** The value of `spent` at which the current step ends. */
   pauseAt = STEP_BYTES
   /** Asked before a large allocation. If it says no, the run ends. */
@@ -34,7 +34,7 @@ export class Meter {
   }
 
   get total(): number {
-    return this.spent + this.surcharged
+    return this.spent + this.adjustment
   }
 
   /** Counts work, if possible before it is done. Examining one byte is a work of 1. */
@@ -44,8 +44,8 @@ export class Meter {
   }
 
   /** Corrects what `charge` was told, upwards or downwards. It never ends the run. */
-  surcharge(work: number): void {
-    this.surcharged += work
+  adjust(work: number): void {
+    this.adjustment += work
     this.pauseAt -= work
   }
 

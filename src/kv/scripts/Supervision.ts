@@ -41,7 +41,7 @@ export class Supervision {
   *run<A extends object>(attempt: Attempt<A>): StepsTo<A | Stop> {
     const meter = this.#meter
     const { scripts, store } = this.#context
-    const { spent, surcharged } = meter
+    const { spent, adjustment } = meter
     let result = yield* this.#guarded(attempt(), store.shared.beginUndo())
     const finding = result === undefined ? stopBy(meter) : "Keep"
     const trial = this.#trial
@@ -52,7 +52,7 @@ export class Supervision {
     if (outcome === "Keep" && finding !== "Keep") {
       // The leader had the memory. This run needs less than that, because it saves nothing.
       meter.pauseAt = meter.spent = spent
-      meter.surcharged = surcharged
+      meter.adjustment = adjustment
       meter.hasRoom = () => true
       result = yield* attempt()
     }

@@ -16,6 +16,6 @@ const exampleOf = (given: unknown): string => {
   return `"${address ?? "localhost:6379"}"`
 }
 
-export const messageOf = (given: unknown, entrance: string): string =>
+export const messageOf = (given: unknown, entryPoint: string): string =>
   "at is not set. This option takes the addresses or URLs of the nodes. " +
-  `Call ${entrance}({ at: ${exampleOf(given)} })`
+  `Call ${entryPoint}({ at: ${exampleOf(given)} })`

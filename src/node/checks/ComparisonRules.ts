@@ -3,7 +3,7 @@ import type { Configuration } from "../../raft/Configuration.ts"
 import * as Configurations from "../../raft/Configuration.ts"
 import * as Quorum from "../../raft/election/Quorum.ts"
 import type { NodeId } from "../../raft/Event.ts"
-import type { Comparison } from "../../wire/CheckupMessage.ts"
+import type { Comparison } from "../../wire/PeerCheckMessage.ts"
 
 type ComparisonRules = Pick<Comparison, "members" | "outvoted" | "suspects">
 

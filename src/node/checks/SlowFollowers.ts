@@ -84,19 +84,19 @@ const beginPeriod = ({ commit }: State, { intake }: Progress): Period => ({
   unservedMillis: 0
 })
 
-export interface Parts {
+export interface Dependencies {
   /** The ticks of a busy node count less time than has passed. */
   readonly monotonicMillis: () => number
   readonly connected: (state: State) => ReadonlyArray<NodeId>
 }
 
 export class SlowFollowers {
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #watches = new Map<NodeId, Watch>()
   #last = { now: 0, commit: 0, atMillis: 0 }
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
   found(): ReadonlyArray<SlowFollower> {
@@ -107,8 +107,8 @@ export class SlowFollowers {
     const { commit, now, progress, role } = state
     if (role !== "Leader") return this.#watches.clear()
     if (now === this.#last.now) return
-    const atMillis = this.#parts.monotonicMillis()
-    const followers = this.#parts.connected(state).filter((id) => Object.hasOwn(progress, id))
+    const atMillis = this.#deps.monotonicMillis()
+    const followers = this.#deps.connected(state).filter((id) => Object.hasOwn(progress, id))
     for (const [id, watch] of this.#watches) {
       const goesOn = followers.includes(id) && this.#follow(state, progress[id]!, watch, atMillis)
       if (!goesOn) this.#watches.delete(id)

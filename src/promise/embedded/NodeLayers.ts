@@ -3,7 +3,7 @@ import { Clock, Effect, Layer, Result } from "effect"
 import { Invalid } from "../../cache/CacheError.ts"
 import * as MemoryNode from "../../cache/embedded/MemoryNode.ts"
 import * as NodeOptions from "../../live/NodeOptions.ts"
-import type { Entrance } from "../../live/options/OptionCheck.ts"
+import type { EntryPoint } from "../../live/options/OptionCheck.ts"
 import { check } from "../../live/options/OptionCheck.ts"
 import * as OptionTable from "../../live/options/OptionTable.ts"
 import type * as Calls from "../Calls.ts"
@@ -12,9 +12,9 @@ import { logTo } from "../Opening.ts"
 import type { MemoryOptions } from "../OpenOptions.ts"
 
 /** Throws if the options of a node are wrong. */
-export const validate = (given: unknown, entrance: Entrance): NodeOptions.Valid =>
+export const validate = (given: unknown, entryPoint: EntryPoint): NodeOptions.Valid =>
   orThrow(
-    Result.mapError(NodeOptions.validate(given, entrance), (message) => new Invalid({ message }))
+    Result.mapError(NodeOptions.validate(given, entryPoint), (message) => new Invalid({ message }))
   )
 
 /** Looks `Date` up at each call, because a test may fake it after it has opened the cache. */
@@ -23,10 +23,10 @@ const currentDate = (): number => Date.now()
 /** Gives a node in memory the time that its options name. */
 export const memoryLayer = <R>(
   given: MemoryOptions,
-  entrance: Entrance,
+  entryPoint: EntryPoint,
   layer: Layer.Layer<R>
 ): Layer.Layer<R, Calls.Failure> =>
-  Result.match(check(OptionTable.memory, given, entrance), {
+  Result.match(check(OptionTable.memory, given, entryPoint), {
     onFailure: (message) => Layer.unwrap(Effect.fail(new Invalid({ message }))),
     onSuccess: ({ log, now = currentDate }) =>
       Layer.provideMerge(

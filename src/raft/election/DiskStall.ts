@@ -2,7 +2,7 @@
  * How long a node waits for its own disk before it starts no elections, or steps down as the
  * leader. These times affect only availability. The safety rule is in Durability.ts.
  */
-import { PATIENCE_TIMEOUTS } from "../Limits.ts"
+import { MAX_WAIT_TIMEOUTS } from "../Limits.ts"
 import type { State } from "../State.ts"
 import * as Quorum from "./Quorum.ts"
 
@@ -20,11 +20,11 @@ export const stalledAt = ({ config, writes }: State): number =>
  * until a new leader is elected, which takes one or two election timeouts. So if the disk stalls
  * only briefly, clients wait less when the leader does not step down.
  */
-const LEADER_PATIENCE_TIMEOUTS = 3
+const LEADER_STALL_TIMEOUTS = 3
 
 /** The tick from which the oldest pending write has taken too long for a leader. */
 export const leaderStalledAt = ({ config, writes }: State): number =>
-  (writes[0]?.since ?? Infinity) + LEADER_PATIENCE_TIMEOUTS * config.electionTimeoutTicks
+  (writes[0]?.since ?? Infinity) + LEADER_STALL_TIMEOUTS * config.electionTimeoutTicks
 
 /**
  * Number of election timeouts by which the leader's disk may recover later than the other disks,
@@ -65,13 +65,13 @@ const largeWriteTimeouts = (state: State): number =>
  */
 export const stepDownAt = (state: State): number => {
   const { config: { electionTimeoutTicks, id }, configuration, now, progress, writes } = state
-  const more = Math.min(largeWriteTimeouts(state), PATIENCE_TIMEOUTS - LEADER_PATIENCE_TIMEOUTS)
+  const more = Math.min(largeWriteTimeouts(state), MAX_WAIT_TIMEOUTS - LEADER_STALL_TIMEOUTS)
   const earliestAt = leaderStalledAt(state) + more * electionTimeoutTicks
   if (now < earliestAt) return earliestAt
   const workingTicks = Quorum.reached(
     configuration,
     (voter) => voter === id ? 0 : now - (progress[voter]?.storingAt ?? -Infinity)
   )
-  const latestAt = writes[0]!.since + PATIENCE_TIMEOUTS * electionTimeoutTicks
+  const latestAt = writes[0]!.since + MAX_WAIT_TIMEOUTS * electionTimeoutTicks
   return Math.min(now - workingTicks + recoveryTicks(state), latestAt)
 }

@@ -15,7 +15,7 @@ import type { Snapshot } from "./Snapshot.ts"
  * Number of election timeouts without an answer after which a follower counts as gone. One long
  * entry can take many timeouts on a slow link.
  */
-const PATIENCE_TIMEOUTS = 100
+const MAX_WAIT_TIMEOUTS = 100
 
 export interface Retained {
   /** The entries after this index stay in the log. */
@@ -46,7 +46,7 @@ const isPresent = (
   { answeredAt, intake, isLost }: Progress
 ): boolean =>
   (!isLost || snapshots.retained !== undefined) &&
-  now - Math.max(answeredAt, intake.at) < PATIENCE_TIMEOUTS * config.electionTimeoutTicks
+  now - Math.max(answeredAt, intake.at) < MAX_WAIT_TIMEOUTS * config.electionTimeoutTicks
 
 /** The followers that need something older than the latest snapshot, the farthest behind first. */
 const laggards = (state: State): Array<Progress> =>

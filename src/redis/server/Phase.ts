@@ -7,15 +7,17 @@ export type Phase =
   /** New requests are left unanswered, for the client to send elsewhere. */
   | "Dismissed"
   /** Dismissed and draining: the connection closes only its own side. */
-  | "Parting"
+  | "DismissedAndDraining"
   | "Closed"
 
 export const drain = (phase: Phase): Phase =>
-  phase === "Open" ? "Draining" : phase === "Dismissed" ? "Parting" : phase
+  phase === "Open" ? "Draining" : phase === "Dismissed" ? "DismissedAndDraining" : phase
 
 export const dismiss = (phase: Phase): Phase =>
-  phase === "Open" ? "Dismissed" : phase === "Draining" ? "Parting" : phase
+  phase === "Open" ? "Dismissed" : phase === "Draining" ? "DismissedAndDraining" : phase
 
-export const isDismissed = (phase: Phase): boolean => phase === "Dismissed" || phase === "Parting"
+export const isDismissed = (phase: Phase): boolean =>
+  phase === "Dismissed" || phase === "DismissedAndDraining"
 
-export const isDraining = (phase: Phase): boolean => phase === "Draining" || phase === "Parting"
+export const isDraining = (phase: Phase): boolean =>
+  phase === "Draining" || phase === "DismissedAndDraining"

@@ -13,7 +13,7 @@ import type { Operator } from "./Operator.ts"
 /** How long a handover may take, in election timeouts. */
 export const HANDOVER_TIMEOUTS = 20
 
-export interface Parts {
+export interface Dependencies {
   readonly world: World
   readonly hosts: ReadonlyArray<Host>
   readonly oracles: Oracles
@@ -23,7 +23,7 @@ export interface Parts {
 }
 
 export class Handover {
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #isStop: boolean
   #from: number
   #to: number
@@ -34,19 +34,19 @@ export class Handover {
    * Requests a transfer of leadership from `from`, the current leader, to `to`. With `isStop`, asks
    * the leader to stop instead. `isStop` requires a healthy majority without the leader.
    */
-  constructor(parts: Parts, from: number, to: number, isStop: boolean) {
-    this.#parts = parts
+  constructor(deps: Dependencies, from: number, to: number, isStop: boolean) {
+    this.#deps = deps
     this.#isStop = isStop
     this.#from = from
     this.#to = to
-    this.#term = parts.oracles.termOf(from)
-    if (isStop) parts.hosts[from]!.stop()
+    this.#term = deps.oracles.termOf(from)
+    if (isStop) deps.hosts[from]!.stop()
     else this.#request()
   }
 
   /** Returns whether the handover is complete, or a text that says why it has failed. */
   check(): boolean | string {
-    const { hosts, leader: leaderNow, oracles } = this.#parts
+    const { hosts, leader: leaderNow, oracles } = this.#deps
     const leader = leaderNow()
     const isNext = leader !== undefined && oracles.termOf(leader) === this.#term + 1
     if (this.#isStop) {
@@ -70,7 +70,7 @@ export class Handover {
 
   /** Sends the request to the successor, which forwards it to the leader. */
   #request(): void {
-    const { hosts, operator, world } = this.#parts
+    const { hosts, operator, world } = this.#deps
     this.#isPending = true
     operator.transfer(hosts[this.#to]!, nodeId(this.#to), ({ _tag }) => {
       this.#isPending = false

@@ -8,7 +8,7 @@ import type { World } from "../engine/World.ts"
 import type { Oracles } from "../oracles/Oracles.ts"
 import type { Host } from "./Host.ts"
 
-export interface Parts {
+export interface Dependencies {
   readonly world: World
   readonly hosts: ReadonlyArray<Host>
   readonly oracles: Oracles
@@ -18,7 +18,10 @@ export interface Parts {
  * Checks that `members` hold no data of requests that have been answered. These nodes have had no
  * faults and no requests for a while.
  */
-export const check = ({ hosts, oracles, world }: Parts, members: ReadonlyArray<number>): void => {
+export const check = (
+  { hosts, oracles, world }: Dependencies,
+  members: ReadonlyArray<number>
+): void => {
   const peers = members.map((node) => hosts[node]!.id)
   for (const node of members) {
     const { id, node: service } = hosts[node]!
@@ -47,7 +50,10 @@ export const isDue = ({ node, replica }: Host, withinMillis: number): boolean =>
 }
 
 /** The index of the last `ResetTime` in the leader's log, whether or not it is committed. */
-export const lastTimeReset = ({ hosts, oracles }: Parts, leader: number): number | undefined => {
+export const lastTimeReset = (
+  { hosts, oracles }: Dependencies,
+  leader: number
+): number | undefined => {
   if (hosts[leader]!.replica?.machine.store === undefined) return undefined
   const { commit, log } = oracles.stateOf(leader)!
   const uncommitted = Log.slice(log, Math.max(commit, log.unloaded) + 1, log.last, Infinity)

@@ -11,13 +11,13 @@ import type * as HealthyMajority from "./HealthyMajority.ts"
 import type { Host } from "./Host.ts"
 import type { Operator } from "./Operator.ts"
 
-export interface Parts {
+export interface Dependencies {
   readonly hosts: ReadonlyArray<Host>
   readonly oracles: Oracles
   readonly operator: Operator
 }
 
-export const of = ({ hosts, operator, oracles }: Parts): HealthyMajority.PossibleVoters => {
+export const of = ({ hosts, operator, oracles }: Dependencies): HealthyMajority.PossibleVoters => {
   const { possible } = oracles.members
   const sets = [
     ...possible.flatMap(({ outgoing, voters }) => [voters, outgoing]),
@@ -51,9 +51,9 @@ export const isChanging = (
  * Whether the cluster can tolerate that this node loses unsynced log entries, in a run in which
  * logs are synced only once a second. It can if the other nodes with complete logs are a majority.
  */
-export const mayLoseUnsynced = (parts: Parts, node: number): boolean => {
-  const { hosts, oracles } = parts
+export const mayLoseUnsynced = (deps: Dependencies, node: number): boolean => {
+  const { hosts, oracles } = deps
   const whole = hosts.map(({ number }) => number)
     .filter((other) => other !== node && !oracles.mayLackEntries(other))
-  return of(parts).isMajority(whole)
+  return of(deps).isMajority(whole)
 }

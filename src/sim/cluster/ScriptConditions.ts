@@ -3,7 +3,7 @@
  * memory of its own, so a verdict finds the replicas before, within and after the script.
  */
 import type { Machine } from "../Application.ts"
-import * as Dice from "../engine/Dice.ts"
+import * as Rng from "../engine/Rng.ts"
 import type { SimScheduler } from "../engine/SimScheduler.ts"
 import type { World } from "../engine/World.ts"
 
@@ -31,11 +31,11 @@ export const prepare = (
   const { application, electionTimeoutMillis, seed } = scenario
   let stepMicros = USUAL_STEP_MICROS
   if (application !== undefined && store !== undefined) {
-    const dice = Dice.make(seed, `scripts/${node}/${start}`)
-    const shortage = dice.oneOf(SHORTAGES_PER_MILLE)
-    stepMicros = dice.oneOf(STEP_TIMES) * electionTimeoutMillis
-    store.trials.timeLimitMillis = dice.oneOf(TIME_LIMITS) * electionTimeoutMillis / 1_000
-    store.trials.guardMemory = () => () => !dice.chance(shortage)
+    const rng = Rng.make(seed, `scripts/${node}/${start}`)
+    const shortage = rng.oneOf(SHORTAGES_PER_MILLE)
+    stepMicros = rng.oneOf(STEP_TIMES) * electionTimeoutMillis
+    store.trials.timeLimitMillis = rng.oneOf(TIME_LIMITS) * electionTimeoutMillis / 1_000
+    store.trials.guardMemory = () => () => !rng.chance(shortage)
   }
   return (work) =>
     void timeline.after(stepMicros, node, "step of a script", () => scheduler.scheduleTask(work))

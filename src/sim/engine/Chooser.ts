@@ -44,17 +44,17 @@ export const random = (seed: number): Strategy => {
  * chooses at random.
  */
 export const pct = (seed: number, depth: number, steps: number): Strategy => {
-  const dice = random(seed)
+  const rng = random(seed)
   const priorities = new Map<number, number>()
   const changes = new Set<number>()
-  for (let i = 1; i < depth; i++) changes.add(dice.choose("fiber", steps))
+  for (let i = 1; i < depth; i++) changes.add(rng.choose("fiber", steps))
   let step = 0
   let lowest = 0
   const priorityOf = (key: number): number =>
-    priorities.getOrInsertComputed(key, () => dice.choose("fiber", 0x7fff_ffff))
+    priorities.getOrInsertComputed(key, () => rng.choose("fiber", 0x7fff_ffff))
   return {
     choose: (stream, arity, keys) => {
-      if (keys === undefined) return dice.choose(stream, arity)
+      if (keys === undefined) return rng.choose(stream, arity)
       let best = 0
       for (let at = 1; at < keys.length; at++) {
         if (priorityOf(keys[at]!) > priorityOf(keys[best]!)) best = at

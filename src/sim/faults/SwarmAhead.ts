@@ -4,7 +4,7 @@
  */
 import * as Command from "../../contract/Command.ts"
 import { defaultLimits } from "../../raft/Limits.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.ts"
 import { range } from "./SwarmFamily.ts"
 import * as SwarmLeases from "./SwarmLeases.ts"
@@ -24,10 +24,10 @@ const WRITES_PER_TIMEOUT = 6
 const LARGE_VALUE_BYTES = 1_000
 
 /** Turns a run of the cache into episodes in which one disk hangs, with or without writes. */
-export const tune = (dice: Dice, drawn: Scenario): Scenario => {
-  const quiet = SwarmLeases.quiet(dice, drawn)
+export const tune = (rng: Rng, drawn: Scenario): Scenario => {
+  const quiet = SwarmLeases.quiet(rng, drawn)
   const starts = range(EPISODES).map((at) => EPISODE.first + at * EPISODE.end)
-  const writes = starts.flatMap((start) => dice.chance(250) ? [] : writesFrom(dice, drawn, start))
+  const writes = starts.flatMap((start) => rng.chance(250) ? [] : writesFrom(rng, drawn, start))
   return {
     ...quiet,
     ...TIMEOUTS,
@@ -36,34 +36,34 @@ export const tune = (dice: Dice, drawn: Scenario): Scenario => {
     windowMicros: 0,
     limits: {
       ...SwarmLimits.draw(drawn.seed),
-      aheadBytes: dice.oneOf([4_000, 1_000_000, 1_000_000]),
-      inflightAppends: dice.oneOf([2, 8]),
-      inflightBytes: dice.oneOf([2_000, defaultLimits.inflightBytes]),
-      snapshotEntries: dice.oneOf([30, defaultLimits.snapshotEntries])
+      aheadBytes: rng.oneOf([4_000, 1_000_000, 1_000_000]),
+      inflightAppends: rng.oneOf([2, 8]),
+      inflightBytes: rng.oneOf([2_000, defaultLimits.inflightBytes]),
+      snapshotEntries: rng.oneOf([30, defaultLimits.snapshotEntries])
     },
     network: { ...quiet.network, isUnordered: false, tellsUnreachable: true },
     safetyMicros: (EPISODE.first + EPISODES * EPISODE.end) * TIMEOUT_MICROS,
-    faults: starts.flatMap((start) => faultsFrom(dice, drawn, start)),
+    faults: starts.flatMap((start) => faultsFrom(rng, drawn, start)),
     operations: writes.map((each, at) => ({ ...each, id: at + 1, client: at + 1 }))
   }
 }
 
 const writesFrom = (
-  dice: Dice,
+  rng: Rng,
   { nodes }: Scenario,
   start: number
 ): ReadonlyArray<Omit<Operation, "client" | "id">> => {
-  const valueBytes = dice.oneOf([1, LARGE_VALUE_BYTES])
+  const valueBytes = rng.oneOf([1, LARGE_VALUE_BYTES])
   return range(EPISODE.recovery * WRITES_PER_TIMEOUT).map((at) => {
     const atMicros = start * TIMEOUT_MICROS + at * (TIMEOUT_MICROS / WRITES_PER_TIMEOUT)
     const words = Command.words("set", "k1", `${atMicros}`.padEnd(valueBytes, "v"))
     const request = { kind: "write", bytes: Command.encodeCall(words) } as const
-    return { atMicros, node: dice.below(nodes), request, patienceMicros: undefined }
+    return { atMicros, node: rng.below(nodes), request, patienceMicros: undefined }
   })
 }
 
-const faultsFrom = (dice: Dice, { nodes }: Scenario, start: number): ReadonlyArray<Fault> => {
-  const [leader, hung, other] = dice.shuffle(range(nodes)) as [number, number, number]
+const faultsFrom = (rng: Rng, { nodes }: Scenario, start: number): ReadonlyArray<Fault> => {
+  const [leader, hung, other] = rng.shuffle(range(nodes)) as [number, number, number]
   const { event, hang, recovery } = EPISODE
   const fault = (from: number, timeouts: number, trouble: FaultKind): Fault => ({
     atMicros: Math.round((start + from) * TIMEOUT_MICROS),
@@ -72,7 +72,7 @@ const faultsFrom = (dice: Dice, { nodes }: Scenario, start: number): ReadonlyArr
   })
   const transfer = (from: number, to: number | "chosen"): Fault =>
     fault(from, 1, { _tag: "Transfer", node: "leader", to })
-  const events = dice.oneOf([
+  const events = rng.oneOf([
     [transfer(event, hung)],
     [transfer(event, hung)],
     // The hung node is the first to answer a heartbeat.
@@ -94,6 +94,6 @@ const faultsFrom = (dice: Dice, { nodes }: Scenario, start: number): ReadonlyArr
     transfer(0, events.length === 0 ? hung : leader),
     fault(hang, recovery - hang, { _tag: "Stall", node: hung }),
     ...events,
-    ...dice.chance(300) ? [crash] : []
+    ...rng.chance(300) ? [crash] : []
   ]
 }

@@ -2,7 +2,7 @@
  * Draws the audit of a run (cluster/Audit.ts), and lets files rot under running nodes. This module
  * has its own random generator, so that it does not change the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, Scenario } from "./Scenario.ts"
 import { DRILLS } from "./Scenario.ts"
 
@@ -11,14 +11,14 @@ const DRILLS_PER_MILLE = 300
 /** Among the faults `Rot`: the share that hits a node while it runs. */
 const IN_USE_PER_MILLE = 400
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
   const compareAtMicros = Array.from(
-    { length: dice.between(0, 3) },
-    () => dice.between(0, scenario.safetyMicros)
+    { length: rng.between(0, 3) },
+    () => rng.between(0, scenario.safetyMicros)
   )
-  const drill = dice.chance(DRILLS_PER_MILLE) ? dice.oneOf(DRILLS) : undefined
+  const drill = rng.chance(DRILLS_PER_MILLE) ? rng.oneOf(DRILLS) : undefined
   const faults = scenario.faults.map((fault): Fault =>
-    fault.trouble._tag === "Rot" && dice.chance(IN_USE_PER_MILLE)
+    fault.trouble._tag === "Rot" && rng.chance(IN_USE_PER_MILLE)
       ? { ...fault, trouble: { _tag: "Rot", node: fault.trouble.node, isInUse: true } }
       : fault
   )
@@ -26,7 +26,7 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
   const audit = {
     compareAtMicros,
     ...drill && { drill },
-    ...rots && { scrubMillis: dice.between(1, 8) * scenario.electionTimeoutMillis }
+    ...rots && { scrubMillis: rng.between(1, 8) * scenario.electionTimeoutMillis }
   }
   return { ...scenario, faults, audit }
 }

@@ -4,7 +4,7 @@
  */
 import * as Command from "../../contract/Command.ts"
 import type { Application, Request } from "../Application.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import { takesBatches } from "../types/TypesApplication.ts"
 import type { Scenario } from "./Scenario.ts"
 
@@ -20,26 +20,26 @@ const OTHERS = ["l1", "s1", "z1", "g1", "p1", "x1", "h2"]
 /** Keys that are removed first, because of their names. The other keys wait for them. */
 const FIRST = Array.from({ length: 12 }, (_, at) => `a${at}`)
 
-export const tune = (dice: Dice, scenario: Scenario, application: Application): Scenario => {
-  if (!takesBatches(application) || !dice.chance(PRESENT_PER_MILLE)) return scenario
-  const size = (): number => dice.oneOf([1, 1, 2])
+export const tune = (rng: Rng, scenario: Scenario, application: Application): Scenario => {
+  if (!takesBatches(application) || !rng.chance(PRESENT_PER_MILLE)) return scenario
+  const size = (): number => rng.oneOf([1, 1, 2])
   return {
     ...scenario,
     batches: { removals: size(), evictions: size(), settledAtOnce: size() },
     operations: scenario.operations.map((each) =>
-      each.request.kind === "write" && dice.chance(EXPIRING_PER_MILLE)
-        ? { ...each, request: expiring(dice, each.id) }
+      each.request.kind === "write" && rng.chance(EXPIRING_PER_MILLE)
+        ? { ...each, request: expiring(rng, each.id) }
         : each
     )
   }
 }
 
 /** Edits strings, most of them too long to be packed, and gives one TTL to many keys and fields. */
-const expiring = (dice: Dice, id: number): Request => {
-  const millis = dice.oneOf([1, 1, 20, 200])
+const expiring = (rng: Rng, id: number): Request => {
+  const millis = rng.oneOf([1, 1, 20, 200])
   const calls = [
     ...FIRST.map((key) => `set ${key} 1 px ${millis}`),
-    ...STRINGS.map((key) => `setrange ${key} ${dice.between(40, 90)} v${id}`),
+    ...STRINGS.map((key) => `setrange ${key} ${rng.between(40, 90)} v${id}`),
     ...[...STRINGS, ...OTHERS].map((key) => `pexpire ${key} ${millis}`),
     "hset h1 f1 1 f2 2 f3 3 f4 4",
     `hpexpire h1 ${millis} fields 3 f1 f2 f3`

@@ -5,7 +5,7 @@
 import * as Command from "../../contract/Command.ts"
 import type { Application, Request } from "../Application.ts"
 import { byName } from "../Applications.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Scenario } from "./Scenario.ts"
 import { range } from "./SwarmFamily.ts"
 
@@ -18,56 +18,56 @@ const QUEUE_LEAST_BYTES = 32_000
 
 const FLUSH: Request = { kind: "write", bytes: Command.encodeCall(Command.words("flushall")) }
 
-export const tune = (dice: Dice, scenario: Scenario, application: Application): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario, application: Application): Scenario => {
   // The machine of a user may have commands of any size, and outside clients rely on their keys.
   const isCache = Object.values(byName).includes(application)
   const mayFlush = application === byName.cache || application === byName.types
-  const queued = dice.chance(SMALL_QUEUES_PER_MILLE)
-    ? withSmallQueues(dice, scenario, isCache)
+  const queued = rng.chance(SMALL_QUEUES_PER_MILLE)
+    ? withSmallQueues(rng, scenario, isCache)
     : scenario
-  const slowed = dice.chance(SLOW_NODES_PER_MILLE) ? withSlowNodes(dice, queued) : queued
-  return mayFlush && dice.chance(FLUSHES_PER_MILLE) ? withFlushes(dice, slowed) : slowed
+  const slowed = rng.chance(SLOW_NODES_PER_MILLE) ? withSlowNodes(rng, queued) : queued
+  return mayFlush && rng.chance(FLUSHES_PER_MILLE) ? withFlushes(rng, slowed) : slowed
 }
 
-const withSmallQueues = (dice: Dice, scenario: Scenario, isCache: boolean): Scenario => ({
+const withSmallQueues = (rng: Rng, scenario: Scenario, isCache: boolean): Scenario => ({
   ...scenario,
   bounds: {
-    ...isCache && { queueBytes: dice.oneOf([1, 4]) * QUEUE_LEAST_BYTES },
-    pendingWrites: dice.oneOf([4, 12, 1_000]),
-    batchBytes: dice.oneOf([1, 300, 5_000]),
-    pendingReads: dice.oneOf([4, 12, 1_000]),
-    askedRefs: dice.between(1, 4),
-    examinedEntries: dice.between(1, 8),
-    rememberedKeys: dice.between(1, 4)
+    ...isCache && { queueBytes: rng.oneOf([1, 4]) * QUEUE_LEAST_BYTES },
+    pendingWrites: rng.oneOf([4, 12, 1_000]),
+    batchBytes: rng.oneOf([1, 300, 5_000]),
+    pendingReads: rng.oneOf([4, 12, 1_000]),
+    askedRefs: rng.between(1, 4),
+    examinedEntries: rng.between(1, 8),
+    rememberedKeys: rng.between(1, 4)
   }
 })
 
 /** Backlogs and holds concern only entries that have left the memory, and count their bytes. */
-const withSmallLog = (dice: Dice, scenario: Scenario): Scenario => ({
+const withSmallLog = (rng: Rng, scenario: Scenario): Scenario => ({
   ...scenario,
   limits: {
     ...scenario.limits,
-    tailBytes: dice.between(0, 600),
-    snapshotBytes: dice.between(300, 4_000)
+    tailBytes: rng.between(0, 600),
+    snapshotBytes: rng.between(300, 4_000)
   }
 })
 
-const withSlowNodes = (dice: Dice, scenario: Scenario): Scenario => {
+const withSlowNodes = (rng: Rng, scenario: Scenario): Scenario => {
   const { electionTimeoutMillis, nodes } = scenario
-  const slow = dice.shuffle([...range(nodes)]).slice(0, dice.oneOf([1, 1, 2]))
+  const slow = rng.shuffle([...range(nodes)]).slice(0, rng.oneOf([1, 1, 2]))
   const applyMicros = range(nodes).map((node) =>
-    slow.includes(node) ? electionTimeoutMillis * dice.oneOf([30, 300, 1_000]) : 0
+    slow.includes(node) ? electionTimeoutMillis * rng.oneOf([30, 300, 1_000]) : 0
   )
-  return { ...withSmallLog(dice, scenario), applyMicros }
+  return { ...withSmallLog(rng, scenario), applyMicros }
 }
 
-const withFlushes = (dice: Dice, scenario: Scenario): Scenario => {
-  const perMille = dice.oneOf([30, 100])
+const withFlushes = (rng: Rng, scenario: Scenario): Scenario => {
+  const perMille = rng.oneOf([30, 100])
   return {
-    ...withSmallLog(dice, scenario),
-    bounds: { ...scenario.bounds, holdMillis: dice.between(1, 8) * scenario.electionTimeoutMillis },
+    ...withSmallLog(rng, scenario),
+    bounds: { ...scenario.bounds, holdMillis: rng.between(1, 8) * scenario.electionTimeoutMillis },
     operations: scenario.operations.map((each) =>
-      each.request.kind === "write" && dice.chance(perMille) ? { ...each, request: FLUSH } : each
+      each.request.kind === "write" && rng.chance(perMille) ? { ...each, request: FLUSH } : each
     )
   }
 }

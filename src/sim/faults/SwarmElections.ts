@@ -10,7 +10,7 @@
  *
  * There are no other faults, because most of them would lead to a new election.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, Scenario } from "./Scenario.ts"
 import { between, range } from "./SwarmFamily.ts"
 
@@ -34,11 +34,11 @@ const APART_TIMEOUTS = 8
 /** Every follower asks for votes within this many election timeouts after the last heartbeat. */
 const SILENT_TIMEOUTS = 2
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
   const { nodes } = scenario
-  const electionTimeoutMillis = dice.oneOf([150, 300])
+  const electionTimeoutMillis = rng.oneOf([150, 300])
   const timeoutMicros = 1_000 * electionTimeoutMillis
-  const draw = dice.oneOf(
+  const draw = rng.oneOf(
     nodes < LATE_VOTES_NODES_LEAST ? [unheardSuccessor] : [unheardSuccessor, lateVotes]
   )
   const firstMicros = FIRST_TIMEOUTS * timeoutMicros
@@ -57,32 +57,32 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
     },
     disk: { ...scenario.disk, sync: { leastMicros: 50, meanMicros: 200 }, stallPerMille: 0 },
     faults: range(REPETITIONS).flatMap((at) =>
-      draw(dice, nodes, firstMicros + at * APART_TIMEOUTS * timeoutMicros, timeoutMicros)
+      draw(rng, nodes, firstMicros + at * APART_TIMEOUTS * timeoutMicros, timeoutMicros)
     ),
     operations: scenario.operations.filter(({ atMicros }) => atMicros < safetyMicros)
   }
 }
 
 type Situation = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   atMicros: number,
   timeoutMicros: number
 ) => ReadonlyArray<Fault>
 
-const unheardSuccessor: Situation = (dice, nodes, atMicros, timeoutMicros) => [
-  { atMicros, forMicros: 1, trouble: { _tag: "Transfer", node: "leader", to: dice.below(nodes) } },
+const unheardSuccessor: Situation = (rng, nodes, atMicros, timeoutMicros) => [
+  { atMicros, forMicros: 1, trouble: { _tag: "Transfer", node: "leader", to: rng.below(nodes) } },
   {
     atMicros,
-    forMicros: dice.between(1, 4) * timeoutMicros,
+    forMicros: rng.between(1, 4) * timeoutMicros,
     trouble: { _tag: "Isolate", node: "candidate", direction: "both" }
   }
 ]
 
-const lateVotes: Situation = (dice, nodes, atMicros, timeoutMicros) => {
-  const [leader, node, ...others] = dice.shuffle(range(nodes)) as [number, number, ...Array<number>]
+const lateVotes: Situation = (rng, nodes, atMicros, timeoutMicros) => {
+  const [leader, node, ...others] = rng.shuffle(range(nodes)) as [number, number, ...Array<number>]
   const pausedMicros = atMicros + timeoutMicros
-  const forMicros = SILENT_TIMEOUTS * timeoutMicros + dice.below(timeoutMicros >> 2)
+  const forMicros = SILENT_TIMEOUTS * timeoutMicros + rng.below(timeoutMicros >> 2)
   // Clog the links between the other nodes, too, so that they do not elect a leader meanwhile.
   const links = between(others, [node, ...others]).filter(([from, to]) => from !== to)
   return [
@@ -90,7 +90,7 @@ const lateVotes: Situation = (dice, nodes, atMicros, timeoutMicros) => {
     { atMicros: pausedMicros, forMicros, trouble: { _tag: "Pause", node: leader } },
     {
       atMicros: pausedMicros,
-      forMicros: forMicros + dice.between(1_000, timeoutMicros >> 2),
+      forMicros: forMicros + rng.between(1_000, timeoutMicros >> 2),
       trouble: { _tag: "Clog", links }
     }
   ]

@@ -2,11 +2,11 @@
  * Types and helpers for families of faults. A family is a function that draws one fault, or several
  * that belong together, such as a rolling restart (SwarmFaults.ts).
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind, Link, Target } from "./Scenario.ts"
 
 export interface Context {
-  readonly dice: Dice
+  readonly rng: Rng
   readonly nodes: number
   readonly atMicros: number
   readonly forMicros: number
@@ -19,8 +19,8 @@ export interface Context {
 export type Family = (context: Context) => ReadonlyArray<Fault>
 
 /** Draws the node that a fault affects: often the leader, otherwise a random node. */
-export const target = ({ dice, nodes }: Context): Target =>
-  dice.chance(400) ? "leader" : dice.below(nodes)
+export const target = ({ rng, nodes }: Context): Target =>
+  rng.chance(400) ? "leader" : rng.below(nodes)
 
 export const single = (trouble: (context: Context) => FaultKind): Family => (context) => {
   const { atMicros, forMicros } = context

@@ -1,40 +1,40 @@
 /**
  * Draws the faults of a run: single faults, and patterns in which real networks and machines fail.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind } from "./Scenario.ts"
 import type { Family } from "./SwarmFamily.ts"
 import { between, range, single, target } from "./SwarmFamily.ts"
 import { resets } from "./SwarmSequences.ts"
 
 /** Splits the cluster into two sides that cannot reach each other. */
-const partition: Family = single(({ dice, nodes }) => {
-  const order = dice.shuffle(range(nodes))
-  const size = dice.between(1, Math.max(1, nodes - 1))
+const partition: Family = single(({ rng, nodes }) => {
+  const order = rng.shuffle(range(nodes))
+  const size = rng.between(1, Math.max(1, nodes - 1))
   const [side, other] = [order.slice(0, size), order.slice(size)]
   return { _tag: "Cut", links: [...between(side, other), ...between(other, side)] }
 })
 
 /** Cuts some links in one direction only. */
-const oneWay: Family = single(({ dice, nodes }) => {
-  const links = dice.shuffle(between(range(nodes), range(nodes)).filter(([a, b]) => a !== b))
-  return { _tag: "Cut", links: links.slice(0, dice.between(1, Math.max(1, links.length >> 1))) }
+const oneWay: Family = single(({ rng, nodes }) => {
+  const links = rng.shuffle(between(range(nodes), range(nodes)).filter(([a, b]) => a !== b))
+  return { _tag: "Cut", links: links.slice(0, rng.between(1, Math.max(1, links.length >> 1))) }
 })
 
 /**
  * Splits the cluster into two halves that cannot reach each other, and one node that can reach
  * both.
  */
-const bridge: Family = single(({ dice, nodes }) => {
-  const [, ...order] = dice.shuffle(range(nodes))
+const bridge: Family = single(({ rng, nodes }) => {
+  const [, ...order] = rng.shuffle(range(nodes))
   const half = order.length >> 1
   const [side, other] = [order.slice(0, half), order.slice(half)]
   return { _tag: "Cut", links: [...between(side, other), ...between(other, side)] }
 })
 
 /** Each node can only reach its neighbours. */
-const ring: Family = single(({ dice, nodes }) => {
-  const order = dice.shuffle(range(nodes))
+const ring: Family = single(({ rng, nodes }) => {
+  const order = rng.shuffle(range(nodes))
   const isNear = (a: number, b: number): boolean => {
     const apart = Math.abs(order.indexOf(a) - order.indexOf(b))
     return apart <= 1 || apart === nodes - 1
@@ -45,35 +45,35 @@ const ring: Family = single(({ dice, nodes }) => {
 const isolate: Family = single((context) => ({
   _tag: "Isolate",
   node: target(context),
-  direction: context.dice.oneOf(["both", "both", "in", "out"])
+  direction: context.rng.oneOf(["both", "both", "in", "out"])
 }))
 
 /** Isolates and reconnects a node several times. */
-const flapping: Family = ({ atMicros, dice, forMicros, nodes }) => {
-  const node = dice.below(nodes)
-  const times = dice.between(3, 8)
+const flapping: Family = ({ atMicros, rng, forMicros, nodes }) => {
+  const node = rng.below(nodes)
+  const times = rng.between(3, 8)
   const step = Math.max(2, Math.floor(forMicros / times))
   return Array.from({ length: times }, (_, at) => ({
     atMicros: atMicros + at * step,
     forMicros: step >> 1,
-    trouble: { _tag: "Isolate", node, direction: dice.oneOf(["both", "in", "out"]) }
+    trouble: { _tag: "Isolate", node, direction: rng.oneOf(["both", "in", "out"]) }
   }))
 }
 
-const clog: Family = single(({ dice, nodes }) => {
-  const links = dice.shuffle(between(range(nodes), range(nodes)).filter(([a, b]) => a !== b))
-  return { _tag: "Clog", links: links.slice(0, dice.between(1, Math.max(1, links.length >> 1))) }
+const clog: Family = single(({ rng, nodes }) => {
+  const links = rng.shuffle(between(range(nodes), range(nodes)).filter(([a, b]) => a !== b))
+  return { _tag: "Clog", links: links.slice(0, rng.between(1, Math.max(1, links.length >> 1))) }
 })
 
 /**
  * Holds up all messages of some nodes (`Clog`), one node after another, and releases them in
  * another order, as FoundationDB does in its simulation.
  */
-const swizzle: Family = ({ atMicros, dice, forMicros, nodes }) =>
-  range(nodes).filter(() => dice.chance(500)).map((node) => {
+const swizzle: Family = ({ atMicros, rng, forMicros, nodes }) =>
+  range(nodes).filter(() => rng.chance(500)).map((node) => {
     const others = range(nodes).filter((other) => other !== node)
-    const begins = dice.below(Math.max(1, forMicros >> 1))
-    const ends = (forMicros >> 1) + dice.below(Math.max(1, forMicros >> 1))
+    const begins = rng.below(Math.max(1, forMicros >> 1))
+    const ends = (forMicros >> 1) + rng.below(Math.max(1, forMicros >> 1))
     return {
       atMicros: atMicros + begins,
       forMicros: Math.max(1, ends - begins),
@@ -85,9 +85,9 @@ const swizzle: Family = ({ atMicros, dice, forMicros, nodes }) =>
   })
 
 /** Restarts the nodes one after another, as an upgrade does. */
-const rollingRestart: Family = ({ atMicros, dice, forMicros, nodes }) => {
+const rollingRestart: Family = ({ atMicros, rng, forMicros, nodes }) => {
   const step = Math.max(2, Math.floor(forMicros / nodes))
-  const isGraceful = dice.chance(500)
+  const isGraceful = rng.chance(500)
   return range(nodes).map((node) => ({
     atMicros: atMicros + node * step,
     forMicros: step >> 1,
@@ -96,26 +96,26 @@ const rollingRestart: Family = ({ atMicros, dice, forMicros, nodes }) => {
 }
 
 /** All nodes lose power at the same time. */
-const blackout: Family = ({ atMicros, dice, forMicros, nodes }) =>
+const blackout: Family = ({ atMicros, rng, forMicros, nodes }) =>
   range(nodes).map((node) => ({
     atMicros,
-    forMicros: forMicros + dice.below(500_000),
+    forMicros: forMicros + rng.below(500_000),
     trouble: { _tag: "Crash", node, while: "any" }
   }))
 
-const damage = (tag: "Rot" | "Misdirect" | "Wipe"): Family => ({ atMicros, dice, ...context }) => {
+const damage = (tag: "Rot" | "Misdirect" | "Wipe"): Family => ({ atMicros, rng, ...context }) => {
   const { expendable, forMicros } = context
-  const [node] = expendable.splice(dice.below(Math.max(1, expendable.length)), 1)
+  const [node] = expendable.splice(rng.below(Math.max(1, expendable.length)), 1)
   return node === undefined ? [] : [{ atMicros, forMicros, trouble: { _tag: tag, node } }]
 }
 
 /** One leader after another loses power, mostly while it writes (figure 8 of the Raft paper). */
-const leaderCrashes: Family = ({ atMicros, dice, forMicros, timeoutMicros }) => {
-  const step = timeoutMicros + dice.below(2 * timeoutMicros)
-  return Array.from({ length: dice.between(3, 6) }, (_, at) => ({
+const leaderCrashes: Family = ({ atMicros, rng, forMicros, timeoutMicros }) => {
+  const step = timeoutMicros + rng.below(2 * timeoutMicros)
+  return Array.from({ length: rng.between(3, 6) }, (_, at) => ({
     atMicros: atMicros + at * step,
-    forMicros: Math.max(timeoutMicros, forMicros) + dice.below(timeoutMicros),
-    trouble: { _tag: "Crash", node: "leader", while: dice.oneOf(["writing", "writing", "any"]) }
+    forMicros: Math.max(timeoutMicros, forMicros) + rng.below(timeoutMicros),
+    trouble: { _tag: "Crash", node: "leader", while: rng.oneOf(["writing", "writing", "any"]) }
   }))
 }
 
@@ -124,29 +124,29 @@ const leaderCrashes: Family = ({ atMicros, dice, forMicros, timeoutMicros }) => 
  * messages are held up during that time, and sometimes another fault follows when the isolation
  * ends.
  */
-const isolatedLeader: Family = ({ atMicros, dice, timeoutMicros, nodes }) => {
-  const forMicros = timeoutMicros * 2 + dice.below(4 * timeoutMicros)
+const isolatedLeader: Family = ({ atMicros, rng, timeoutMicros, nodes }) => {
+  const forMicros = timeoutMicros * 2 + rng.below(4 * timeoutMicros)
   const faults: Array<Fault> = [{
     atMicros,
     forMicros,
-    trouble: { _tag: "Isolate", node: "leader", direction: dice.oneOf(["both", "out", "in"]) }
+    trouble: { _tag: "Isolate", node: "leader", direction: rng.oneOf(["both", "out", "in"]) }
   }]
-  if (dice.chance(400)) {
+  if (rng.chance(400)) {
     const others = range(nodes)
-    const links = between(others, others).filter(([a, b]) => a !== b && dice.chance(400))
-    const lead = dice.below(timeoutMicros)
+    const links = between(others, others).filter(([a, b]) => a !== b && rng.chance(400))
+    const lead = rng.below(timeoutMicros)
     faults.push({
       atMicros: Math.max(0, atMicros - lead),
-      forMicros: forMicros + lead + dice.below(2 * timeoutMicros),
+      forMicros: forMicros + lead + rng.below(2 * timeoutMicros),
       trouble: { _tag: "Clog", links }
     })
   }
-  if (dice.chance(400)) {
+  if (rng.chance(400)) {
     faults.push({
-      atMicros: atMicros + forMicros + dice.below(timeoutMicros),
-      forMicros: 1 + dice.below(2 * timeoutMicros),
-      trouble: dice.chance(500)
-        ? { _tag: "Crash", node: dice.below(nodes), while: dice.oneOf(["writing", "any"]) }
+      atMicros: atMicros + forMicros + rng.below(timeoutMicros),
+      forMicros: 1 + rng.below(2 * timeoutMicros),
+      trouble: rng.chance(500)
+        ? { _tag: "Crash", node: rng.below(nodes), while: rng.oneOf(["writing", "any"]) }
         : { _tag: "Isolate", node: "leader", direction: "both" }
     })
   }
@@ -154,9 +154,9 @@ const isolatedLeader: Family = ({ atMicros, dice, timeoutMicros, nodes }) => {
 }
 
 /** Disables the leader for about as long as the others wait before they elect a new one. */
-const leaderOutage: Family = ({ atMicros, dice, timeoutMicros }) => {
-  const forMicros = timeoutMicros + dice.below(2 * timeoutMicros)
-  const trouble = dice.oneOf<FaultKind>([
+const leaderOutage: Family = ({ atMicros, rng, timeoutMicros }) => {
+  const forMicros = timeoutMicros + rng.below(2 * timeoutMicros)
+  const trouble = rng.oneOf<FaultKind>([
     { _tag: "Pause", node: "leader" },
     { _tag: "Isolate", node: "leader", direction: "both" },
     { _tag: "Isolate", node: "leader", direction: "in" },
@@ -168,13 +168,13 @@ const leaderOutage: Family = ({ atMicros, dice, timeoutMicros }) => {
 
 /** A node fails a second time, soon after it has restarted. */
 const secondCrash: Family = (context) => {
-  const { atMicros, dice, timeoutMicros } = context
-  const node = dice.below(context.nodes)
-  const forMicros = 1 + dice.below(timeoutMicros)
-  const first = dice.oneOf<"Kill" | "Crash">(["Kill", "Kill", "Crash"])
-  const second = dice.oneOf<"Kill" | "Crash">(["Crash", "Crash", "Kill"])
-  const when = dice.oneOf<"any" | "writing">(["any", "writing"])
-  const laterMicros = atMicros + forMicros + dice.below(timeoutMicros)
+  const { atMicros, rng, timeoutMicros } = context
+  const node = rng.below(context.nodes)
+  const forMicros = 1 + rng.below(timeoutMicros)
+  const first = rng.oneOf<"Kill" | "Crash">(["Kill", "Kill", "Crash"])
+  const second = rng.oneOf<"Kill" | "Crash">(["Crash", "Crash", "Kill"])
+  const when = rng.oneOf<"any" | "writing">(["any", "writing"])
+  const laterMicros = atMicros + forMicros + rng.below(timeoutMicros)
   return [
     { atMicros, forMicros, trouble: { _tag: first, node, while: "writing" } },
     { atMicros: laterMicros, forMicros, trouble: { _tag: second, node, while: when } }
@@ -185,10 +185,10 @@ const secondCrash: Family = (context) => {
  * Isolates a node until the others have compacted the entries that it lacks, and crashes it while
  * it receives or installs the snapshot.
  */
-const crashDuringSnapshot: Family = ({ atMicros, dice, nodes, timeoutMicros }) => {
-  const node = dice.below(nodes)
-  const forMicros = timeoutMicros * dice.between(2, 8)
-  const tag = dice.oneOf<"Kill" | "Crash">(["Crash", "Crash", "Kill"])
+const crashDuringSnapshot: Family = ({ atMicros, rng, nodes, timeoutMicros }) => {
+  const node = rng.below(nodes)
+  const forMicros = timeoutMicros * rng.between(2, 8)
+  const tag = rng.oneOf<"Kill" | "Crash">(["Crash", "Crash", "Kill"])
   return [
     {
       atMicros,
@@ -204,31 +204,31 @@ const crashDuringSnapshot: Family = ({ atMicros, dice, nodes, timeoutMicros }) =
  * and crashes before its vote requests arrive. No other node learns of the term, so the leader can
  * resume and still lead.
  */
-const crashedCandidate: Family = ({ atMicros, dice, timeoutMicros }) => [
+const crashedCandidate: Family = ({ atMicros, rng, timeoutMicros }) => [
   {
     atMicros,
-    forMicros: timeoutMicros + dice.below(2 * timeoutMicros),
+    forMicros: timeoutMicros + rng.below(2 * timeoutMicros),
     trouble: { _tag: "Pause", node: "leader" }
   },
   {
     atMicros: atMicros + 1,
-    forMicros: timeoutMicros * 2 + dice.below(6 * timeoutMicros),
-    trouble: { _tag: dice.oneOf(["Crash", "Kill"]), node: "candidate", while: "synced" }
+    forMicros: timeoutMicros * 2 + rng.below(6 * timeoutMicros),
+    trouble: { _tag: rng.oneOf(["Crash", "Kill"]), node: "candidate", while: "synced" }
   }
 ]
 
 /** A process that dies shortly after each start, and is restarted at once. */
-const crashLoop: Family = ({ atMicros, dice, nodes, timeoutMicros }) => {
-  const node = dice.below(nodes)
+const crashLoop: Family = ({ atMicros, rng, nodes, timeoutMicros }) => {
+  const node = rng.below(nodes)
   let nextMicros = atMicros
-  return Array.from({ length: dice.between(3, 8) }, () => {
-    const forMicros = 1 + dice.below(timeoutMicros >> 1)
+  return Array.from({ length: rng.between(3, 8) }, () => {
+    const forMicros = 1 + rng.below(timeoutMicros >> 1)
     const fault: Fault = {
       atMicros: nextMicros,
       forMicros,
       trouble: { _tag: "Kill", node, while: "any" }
     }
-    nextMicros += forMicros + 1 + dice.exponential(timeoutMicros)
+    nextMicros += forMicros + 1 + rng.exponential(timeoutMicros)
     return fault
   })
 }
@@ -269,7 +269,7 @@ const families: ReadonlyArray<readonly [Family, weight: number]> = [
     single((context) => ({
       _tag: "Full",
       node: target(context),
-      bytes: context.dice.below(2_000)
+      bytes: context.rng.below(2_000)
     })),
     1
   ],
@@ -277,7 +277,7 @@ const families: ReadonlyArray<readonly [Family, weight: number]> = [
     single((context) => ({
       _tag: "Jump",
       node: target(context),
-      millis: context.dice.between(-600_000, 600_000)
+      millis: context.rng.between(-600_000, 600_000)
     })),
     1
   ],
@@ -294,7 +294,7 @@ const unfinished: ReadonlyArray<readonly [Family, weight: number]> = [
   [isolatedLeader, 3],
   [crashedCandidate, 2],
   [
-    single(({ dice, nodes }) => ({ _tag: "Isolate", node: dice.below(nodes), direction: "out" })),
+    single(({ rng, nodes }) => ({ _tag: "Isolate", node: rng.below(nodes), direction: "out" })),
     2
   ],
   [isolate, 1],
@@ -302,45 +302,45 @@ const unfinished: ReadonlyArray<readonly [Family, weight: number]> = [
 ]
 
 export const draw = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   safetyMicros: number,
   electionTimeoutMillis: number
 ): ReadonlyArray<Fault> => {
-  const present = families.filter(([family]) => dice.chance(family === isolatedLeader ? 600 : 350))
+  const present = families.filter(([family]) => rng.chance(family === isolatedLeader ? 600 : 350))
   if (present.length === 0) return []
   const [first, ...others] = present
   const timeoutMicros = 1_000 * electionTimeoutMillis
-  const gapMicros = Math.floor(timeoutMicros * dice.oneOf([2, 5, 10, 30]) / 4)
-  const lengthMicros = Math.floor(timeoutMicros * dice.oneOf([1, 4, 8, 20]) / 4)
-  const expendable = [...dice.shuffle(range(nodes))].slice(0, (nodes - 1) >> 1)
+  const gapMicros = Math.floor(timeoutMicros * rng.oneOf([2, 5, 10, 30]) / 4)
+  const lengthMicros = Math.floor(timeoutMicros * rng.oneOf([1, 4, 8, 20]) / 4)
+  const expendable = [...rng.shuffle(range(nodes))].slice(0, (nodes - 1) >> 1)
   const faults: Array<Fault> = []
   // Usually let the faults begin when the cluster has had the time to elect a leader.
-  let atMicros = dice.chance(800) ? 2 * timeoutMicros : 0
+  let atMicros = rng.chance(800) ? 2 * timeoutMicros : 0
   while (atMicros < safetyMicros) {
-    const family = dice.weighted([first!, ...others])
-    const forMicros = 1 + dice.exponential(lengthMicros)
-    faults.push(...family({ dice, nodes, atMicros, forMicros, timeoutMicros, expendable }))
-    atMicros += 1 + dice.exponential(gapMicros)
+    const family = rng.weighted([first!, ...others])
+    const forMicros = 1 + rng.exponential(lengthMicros)
+    faults.push(...family({ rng, nodes, atMicros, forMicros, timeoutMicros, expendable }))
+    atMicros += 1 + rng.exponential(gapMicros)
   }
-  if (dice.chance(500)) {
+  if (rng.chance(500)) {
     const [first, ...others] = unfinished
-    const lead = timeoutMicros + dice.below(3 * timeoutMicros)
-    const family = dice.weighted([first!, ...others])
-    const context = { dice, nodes, timeoutMicros, expendable, forMicros: 2 * lead }
+    const lead = timeoutMicros + rng.below(3 * timeoutMicros)
+    const family = rng.weighted([first!, ...others])
+    const context = { rng, nodes, timeoutMicros, expendable, forMicros: 2 * lead }
     faults.push(...family({ ...context, atMicros: Math.max(0, safetyMicros - lead) }))
   }
   return faults.sort((one, other) => one.atMicros - other.atMicros)
 }
 
 /** In some runs, pauses one node again and again, as a CPU limit or a busy application does. */
-export const drawShortPauses: typeof draw = (dice, nodes, safetyMicros, electionTimeoutMillis) => {
-  if (!dice.chance(150)) return []
-  const trouble = { _tag: "Pause", node: dice.chance(700) ? "leader" : dice.below(nodes) } as const
-  const forMicros = electionTimeoutMillis * dice.between(200, 800)
-  const periodMicros = forMicros + dice.between(1_000, 30_000)
-  const fromMicros = dice.below(safetyMicros)
-  return range(dice.between(5, 40))
+export const drawShortPauses: typeof draw = (rng, nodes, safetyMicros, electionTimeoutMillis) => {
+  if (!rng.chance(150)) return []
+  const trouble = { _tag: "Pause", node: rng.chance(700) ? "leader" : rng.below(nodes) } as const
+  const forMicros = electionTimeoutMillis * rng.between(200, 800)
+  const periodMicros = forMicros + rng.between(1_000, 30_000)
+  const fromMicros = rng.below(safetyMicros)
+  return range(rng.between(5, 40))
     .map((nth) => ({ atMicros: fromMicros + nth * periodMicros, forMicros, trouble }))
     .filter(({ atMicros }) => atMicros < safetyMicros)
 }

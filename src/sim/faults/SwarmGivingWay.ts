@@ -4,7 +4,7 @@
  */
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.ts"
 import { COMPUTED, write } from "../cache/CacheDraws.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Operation, Scenario } from "./Scenario.ts"
 
 /** Share of the runs that use `cached`. */
@@ -49,38 +49,38 @@ const PAGES: ReadonlyArray<ReadonlyArray<string>> = [
 /** The room for the small ones of `PAGES`. */
 const KEPT_BYTES = 400
 
-const withLists = (dice: Dice, scenario: Scenario): Scenario => ({
+const withLists = (rng: Rng, scenario: Scenario): Scenario => ({
   ...scenario,
   memory: scenario.memory.map((each) => ({
     ...each,
     ...each.limitBytes > 0
       ? { limitBytes: each.limitBytes + KEPT_BYTES }
       : { keysBytes: each.keysBytes! + KEPT_BYTES },
-    evictable: LISTS[dice.below(LISTS.length)]!
+    evictable: LISTS[rng.below(LISTS.length)]!
   })),
   operations: scenario.operations.map((operation) => {
-    if (operation.request.kind !== "write" || dice.chance(LISTED_PER_MILLE)) return operation
-    const [name, ...words] = PAGES[dice.below(PAGES.length)]!
+    if (operation.request.kind !== "write" || rng.chance(LISTED_PER_MILLE)) return operation
+    const [name, ...words] = PAGES[rng.below(PAGES.length)]!
     return { ...operation, request: write(name!, ...words) }
   })
 })
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
-  if (!scenario.loadUsers || !dice.chance(PRESENT_PER_MILLE)) return scenario
-  const isOfMachine = dice.chance(MACHINE_PER_MILLE)
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
+  if (!scenario.loadUsers || !rng.chance(PRESENT_PER_MILLE)) return scenario
+  const isOfMachine = rng.chance(MACHINE_PER_MILLE)
   const limit = () => ({
     ...MemoryPolicy.defaults,
-    [isOfMachine ? "keysBytes" : "limitBytes"]: dice.between(LIMIT_BYTES.least, LIMIT_BYTES.most)
+    [isOfMachine ? "keysBytes" : "limitBytes"]: rng.between(LIMIT_BYTES.least, LIMIT_BYTES.most)
   })
   const writes = isOfMachine ? [...SESSIONS, LARGE] : SESSIONS
   const login = (operation: Operation): Operation =>
     operation.request.kind === "write"
-      ? { ...operation, request: write("set", ...writes[dice.below(writes.length)]!) }
+      ? { ...operation, request: write("set", ...writes[rng.below(writes.length)]!) }
       : operation
   const tuned = {
     ...scenario,
     memory: Array.from({ length: scenario.nodes }, limit),
     operations: scenario.operations.map(login)
   }
-  return dice.chance(LISTED_PER_MILLE) ? withLists(dice, tuned) : tuned
+  return rng.chance(LISTED_PER_MILLE) ? withLists(rng, tuned) : tuned
 }

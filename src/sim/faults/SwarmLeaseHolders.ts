@@ -5,7 +5,7 @@
  * of these runs the clocks differ as much as the cluster tolerates: the leader's clock is fast, and
  * the lease holders' clocks are slow. Some faults set the wall clock of the leader forward.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind, LeaseUser, Scenario } from "./Scenario.ts"
 import { between, range } from "./SwarmFamily.ts"
 
@@ -29,17 +29,17 @@ const APART_TTLS = 3
 
 const DRIFT_PARTS_PER_MILLION = 100_000
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
   const { nodes } = scenario
-  const electionTimeoutMillis = dice.oneOf([300, 1_000])
-  const ttlMillis = dice.oneOf([400, 600, 900])
-  const drift = dice.oneOf([0, DRIFT_PARTS_PER_MILLION])
+  const electionTimeoutMillis = rng.oneOf([300, 1_000])
+  const ttlMillis = rng.oneOf([400, 600, 900])
+  const drift = rng.oneOf([0, DRIFT_PARTS_PER_MILLION])
   const faults: Array<Fault> = []
   let atMicros = 1_000 * FIRST_TIMEOUTS * electionTimeoutMillis
   for (let left = LOSSES; left > 0; left--) {
     faults.push(
       { atMicros, forMicros: 1, trouble: { _tag: "Transfer", node: "leader", to: LEADER } },
-      ...drawLoss(dice, nodes, atMicros + dice.between(100, 1_000 * ttlMillis), ttlMillis)
+      ...drawLoss(rng, nodes, atMicros + rng.between(100, 1_000 * ttlMillis), ttlMillis)
     )
     atMicros += 1_000 * APART_TTLS * ttlMillis
   }
@@ -60,7 +60,7 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
       name: "one",
       permits: 1,
       ttlMillis,
-      forMillis: dice.between(APART_TTLS * ttlMillis, 10 * ttlMillis),
+      forMillis: rng.between(APART_TTLS * ttlMillis, 10 * ttlMillis),
       pauseMillis: 1,
       maxWaitMillis: ttlMillis
     }))
@@ -72,28 +72,28 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
  * killed, the lease's renewals are answered late, or the leader's wall clock jumps.
  */
 const drawLoss = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   atMicros: number,
   ttlMillis: number
 ): ReadonlyArray<Fault> => {
-  const node = dice.oneOf(HOLDERS)
+  const node = rng.oneOf(HOLDERS)
   const others = range(nodes).filter((other) => other !== node)
   const ttlMicros = 1_000 * ttlMillis
   const lasting = (trouble: FaultKind): Fault => ({ atMicros, forMicros: 2 * ttlMicros, trouble })
-  const lateMicros = Math.floor(ttlMicros * dice.between(30, 80) / 100)
+  const lateMicros = Math.floor(ttlMicros * rng.between(30, 80) / 100)
   const late: Fault = {
     atMicros,
     forMicros: lateMicros,
     trouble: { _tag: "Clog", links: between(others, [node]) }
   }
   const cutOff: FaultKind = { _tag: "Isolate", node, direction: "both" }
-  return dice.weighted<ReadonlyArray<Fault>>([
+  return rng.weighted<ReadonlyArray<Fault>>([
     [[lasting(cutOff)], 3],
     // The node receives the answers to its last renewals late, and is then cut off.
     [[late, { ...lasting(cutOff), atMicros: atMicros + lateMicros }], 3],
     [[lasting({ _tag: "Pause", node })], 1],
     [[lasting({ _tag: "Kill", node, while: "any" })], 1],
-    [[lasting({ _tag: "Jump", node: "leader", millis: dice.between(1, 10) * ttlMillis })], 2]
+    [[lasting({ _tag: "Jump", node: "leader", millis: rng.between(1, 10) * ttlMillis })], 2]
   ])
 }

@@ -7,7 +7,7 @@
 import * as FeatureLevel from "../../raft/FeatureLevel.ts"
 import type { Application, Request } from "../Application.ts"
 import { requestOf } from "../Application.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, Link, Operation, Scenario } from "./Scenario.ts"
 
 /**
@@ -27,7 +27,7 @@ interface Probe {
 }
 
 /** Makes the network reliable and the disks fast, and lets clocks drift as much as they may. */
-export const quiet = (dice: Dice, scenario: Scenario): Scenario => ({
+export const quiet = (rng: Rng, scenario: Scenario): Scenario => ({
   ...scenario,
   network: {
     ...scenario.network,
@@ -44,36 +44,36 @@ export const quiet = (dice: Dice, scenario: Scenario): Scenario => ({
   },
   clocks: scenario.clocks.map((clock) => ({
     ...clock,
-    driftPartsPerMillion: dice.oneOf([-DRIFT_PARTS_PER_MILLION, DRIFT_PARTS_PER_MILLION])
+    driftPartsPerMillion: rng.oneOf([-DRIFT_PARTS_PER_MILLION, DRIFT_PARTS_PER_MILLION])
   }))
 })
 
 /** Turns the run into a series of lease tests without other faults. */
-export const tune = (dice: Dice, scenario: Scenario, application: Application): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario, application: Application): Scenario => {
   const { nodes } = scenario
   const electionTimeoutMillis = 500
   const timeoutMicros = 1_000 * electionTimeoutMillis
-  const changesTimeout = dice.chance(CHANGES_PER_MILLE)
+  const changesTimeout = rng.chance(CHANGES_PER_MILLE)
   const probes = changesTimeout
-    ? drawTimeoutChange(dice, nodes, timeoutMicros)
-    : drawProbes(dice, nodes, timeoutMicros)
+    ? drawTimeoutChange(rng, nodes, timeoutMicros)
+    : drawProbes(rng, nodes, timeoutMicros)
   return {
-    ...quiet(dice, scenario),
+    ...quiet(rng, scenario),
     ...(changesTimeout ? { starts: startsWithChange(nodes, electionTimeoutMillis) } : {}),
     electionTimeoutMillis,
     heartbeatMillis: 50,
     safetyMicros: 24 * timeoutMicros,
     faults: probes.flatMap(({ faults }) => faults)
       .sort((one, other) => one.atMicros - other.atMicros),
-    operations: drawOperations(dice, nodes, probes, application, timeoutMicros)
+    operations: drawOperations(rng, nodes, probes, application, timeoutMicros)
   }
 }
 
-const drawProbes = (dice: Dice, nodes: number, timeoutMicros: number): ReadonlyArray<Probe> => {
+const drawProbes = (rng: Rng, nodes: number, timeoutMicros: number): ReadonlyArray<Probe> => {
   const probes: Array<Probe> = []
   for (let at = 3; at < 23; at += 5) {
     probes.push(
-      drawProbe(dice, nodes, at * timeoutMicros + dice.below(timeoutMicros), timeoutMicros)
+      drawProbe(rng, nodes, at * timeoutMicros + rng.below(timeoutMicros), timeoutMicros)
     )
   }
   return probes
@@ -108,12 +108,12 @@ const startsWithChange = (
  * restart with the shorter election timeout.
  */
 const drawTimeoutChange = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   timeoutMicros: number
 ): ReadonlyArray<Probe> =>
   [9, 14, 19].map((at, probe) => {
-    const atMicros = at * timeoutMicros + dice.below(timeoutMicros)
+    const atMicros = at * timeoutMicros + rng.below(timeoutMicros)
     const restarts = Array.from({ length: nodes - 1 }, (_, other): Fault => ({
       atMicros,
       forMicros: 1,
@@ -138,8 +138,8 @@ const drawTimeoutChange = (
     }
   })
 
-const drawProbe = (dice: Dice, nodes: number, atMicros: number, timeoutMicros: number): Probe => {
-  const kind = dice.oneOf([
+const drawProbe = (rng: Rng, nodes: number, atMicros: number, timeoutMicros: number): Probe => {
+  const kind = rng.oneOf([
     isolated,
     isolated,
     paused,
@@ -149,27 +149,27 @@ const drawProbe = (dice: Dice, nodes: number, atMicros: number, timeoutMicros: n
     lateResponses,
     restartedVoter
   ])
-  return kind(dice, nodes, atMicros, timeoutMicros)
+  return kind(rng, nodes, atMicros, timeoutMicros)
 }
 
-type Kind = (dice: Dice, nodes: number, atMicros: number, timeoutMicros: number) => Probe
+type Kind = (rng: Rng, nodes: number, atMicros: number, timeoutMicros: number) => Probe
 
 const around = (timeoutMicros: number, atMicros: number) => ({
   fromMicros: atMicros + Math.floor(0.8 * timeoutMicros),
   forMicros: timeoutMicros
 })
 
-const isolated: Kind = (dice, _, atMicros, timeoutMicros) => ({
+const isolated: Kind = (rng, _, atMicros, timeoutMicros) => ({
   ...around(timeoutMicros, atMicros),
   faults: [{
     atMicros,
     forMicros: 2 * timeoutMicros,
-    trouble: { _tag: "Isolate", node: "leader", direction: dice.oneOf(["both", "out"]) }
+    trouble: { _tag: "Isolate", node: "leader", direction: rng.oneOf(["both", "out"]) }
   }]
 })
 
-const paused: Kind = (dice, _, atMicros, timeoutMicros) => {
-  const forMicros = timeoutMicros + dice.below(2 * timeoutMicros)
+const paused: Kind = (rng, _, atMicros, timeoutMicros) => {
+  const forMicros = timeoutMicros + rng.below(2 * timeoutMicros)
   return {
     fromMicros: atMicros + forMicros - (timeoutMicros >> 2),
     forMicros: timeoutMicros >> 1,
@@ -181,7 +181,7 @@ const paused: Kind = (dice, _, atMicros, timeoutMicros) => {
  * Starts a leadership transfer, and isolates the leader shortly afterwards. By then the leader may
  * have sent `TimeoutNow`.
  */
-const transferred: Kind = (dice, nodes, atMicros, timeoutMicros) => ({
+const transferred: Kind = (rng, nodes, atMicros, timeoutMicros) => ({
   fromMicros: atMicros,
   forMicros: timeoutMicros >> 1,
   faults: [
@@ -191,11 +191,11 @@ const transferred: Kind = (dice, nodes, atMicros, timeoutMicros) => ({
       trouble: {
         _tag: "Transfer",
         node: "leader",
-        to: dice.oneOf<number | "chosen">(["chosen", dice.below(nodes)])
+        to: rng.oneOf<number | "chosen">(["chosen", rng.below(nodes)])
       }
     },
     {
-      atMicros: atMicros + dice.between(50, 600),
+      atMicros: atMicros + rng.between(50, 600),
       forMicros: 2 * timeoutMicros,
       trouble: { _tag: "Isolate", node: "leader", direction: "both" }
     }
@@ -206,10 +206,10 @@ const transferred: Kind = (dice, nodes, atMicros, timeoutMicros) => ({
  * The successor receives `TimeoutNow` after the leader has given up the transfer, and the leader is
  * then isolated.
  */
-const lateTimeoutNow: Kind = (dice, nodes, atMicros, timeoutMicros) => {
-  const to = dice.below(nodes)
-  const waitMicros = timeoutMicros + dice.below(timeoutMicros >> 1)
-  const cutMicros = atMicros + waitMicros + dice.below(2_000)
+const lateTimeoutNow: Kind = (rng, nodes, atMicros, timeoutMicros) => {
+  const to = rng.below(nodes)
+  const waitMicros = timeoutMicros + rng.below(timeoutMicros >> 1)
+  const cutMicros = atMicros + waitMicros + rng.below(2_000)
   return {
     fromMicros: cutMicros,
     forMicros: Math.floor(0.8 * timeoutMicros),
@@ -237,8 +237,8 @@ const between = (from: number, nodes: number, isOut: boolean): ReadonlyArray<Lin
  * Picks a random node, which may be the leader. Delays the messages to that node for a long time.
  * Shortly after the delay begins, also drops the messages from that node.
  */
-const lateResponses: Kind = (dice, nodes, atMicros, timeoutMicros) => {
-  const leader = dice.below(nodes)
+const lateResponses: Kind = (rng, nodes, atMicros, timeoutMicros) => {
+  const leader = rng.below(nodes)
   const links = between(leader, nodes, false)
   return {
     ...around(timeoutMicros, atMicros),
@@ -262,12 +262,12 @@ const lateResponses: Kind = (dice, nodes, atMicros, timeoutMicros) => {
  * remaining nodes start an election. Then restarts B and cuts it off from A, too. B must not vote
  * for another node while A's lease relies on B.
  */
-const restartedVoter: Kind = (dice, nodes, atMicros, timeoutMicros) => {
-  const [leader = 0, voter = 0] = dice.shuffle(Array.from({ length: nodes }, (_, at) => at))
+const restartedVoter: Kind = (rng, nodes, atMicros, timeoutMicros) => {
+  const [leader = 0, voter = 0] = rng.shuffle(Array.from({ length: nodes }, (_, at) => at))
   const all = [...between(leader, nodes, true), ...between(leader, nodes, false)]
   const rest = all.filter((link) => !link.includes(voter))
   const own = all.filter((link) => link.includes(voter))
-  const laterMicros = atMicros + timeoutMicros + dice.below(timeoutMicros >> 1)
+  const laterMicros = atMicros + timeoutMicros + rng.below(timeoutMicros >> 1)
   return {
     fromMicros: laterMicros,
     forMicros: timeoutMicros >> 1,
@@ -284,7 +284,7 @@ const restartedVoter: Kind = (dice, nodes, atMicros, timeoutMicros) => {
 }
 
 const drawOperations = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   probes: ReadonlyArray<Probe>,
   application: Application,
@@ -293,16 +293,16 @@ const drawOperations = (
   const operations: Array<Operation> = []
   const add = (kind: Request["kind"], node: Operation["node"], atMicros: number): void => {
     const id = 1 + operations.length
-    const request = requestOf(application, kind, id, () => dice.below)
+    const request = requestOf(application, kind, id, () => rng.below)
     const own = { id, client: id, atMicros, node, request, patienceMicros }
     operations.push(request.kind === "read" ? { ...own, reads: "lease" } : own)
   }
   for (const { forMicros, fromMicros } of probes) {
     for (let at = 0; at < INSTANTS; at++) {
       const instant = fromMicros + Math.floor(at * forMicros / INSTANTS)
-      add("write", dice.below(nodes), instant)
+      add("write", rng.below(nodes), instant)
       add("read", "leader", instant)
-      add("read", dice.below(nodes), instant)
+      add("read", rng.below(nodes), instant)
     }
   }
   return operations.sort((one, other) => one.atMicros - other.atMicros)

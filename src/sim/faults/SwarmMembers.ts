@@ -3,7 +3,7 @@
  * nodes, sometimes during a fault of the leader or of a new member. This file has its own random
  * generator, so that it does not affect the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind, Scenario, Target } from "./Scenario.ts"
 
 /** Share of runs in which the members change. */
@@ -16,11 +16,11 @@ const NODES_LIMIT = 9
  * Adds membership changes to the scenario, and spare nodes that can join. Removes the faults that
  * wipe a disk, because a node that joins later could not detect that a peer has lost its data.
  */
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
   const { clocks, electionTimeoutMillis, faults, nodes, safetyMicros } = scenario
-  if (!dice.chance(PRESENT_PER_MILLE) || nodes >= NODES_LIMIT) return scenario
-  const spares = Math.min(dice.between(1, 4), NODES_LIMIT - nodes)
-  const changes = draw(dice, nodes + spares, safetyMicros, 1_000 * electionTimeoutMillis)
+  if (!rng.chance(PRESENT_PER_MILLE) || nodes >= NODES_LIMIT) return scenario
+  const spares = Math.min(rng.between(1, 4), NODES_LIMIT - nodes)
+  const changes = draw(rng, nodes + spares, safetyMicros, 1_000 * electionTimeoutMillis)
   const kept = faults.filter(({ trouble }) => trouble._tag !== "Wipe")
   return {
     ...scenario,
@@ -34,33 +34,33 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
 type ChangeMembers = Extract<FaultKind, { readonly _tag: "ChangeMembers" }>
 
 const draw = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   safetyMicros: number,
   timeoutMicros: number
 ): ReadonlyArray<Fault> => {
-  const gapMicros = timeoutMicros * dice.oneOf([1, 3, 6, 15])
-  const withFaults = dice.chance(700)
+  const gapMicros = timeoutMicros * rng.oneOf([1, 3, 6, 15])
+  const withFaults = rng.chance(700)
   // In some runs, operators request the next change before the previous one is complete.
-  const overlaps = dice.chance(400)
+  const overlaps = rng.chance(400)
   const faults: Array<Fault> = []
-  let atMicros = 2 * timeoutMicros + dice.exponential(gapMicros)
+  let atMicros = 2 * timeoutMicros + rng.exponential(gapMicros)
   while (atMicros < safetyMicros) {
-    if (withFaults && dice.chance(250)) {
-      faults.push(...changeByIsolatedLeader(dice, atMicros, nodes, timeoutMicros))
-    } else faults.push({ atMicros, forMicros: 1, trouble: change(dice, nodes) })
-    if (overlaps && dice.chance(500)) {
-      const laterMicros = atMicros + 1 + dice.below(dice.oneOf([1_000, 10_000, 100_000]))
-      const again = { ...change(dice, nodes), node: "leader" } as const
+    if (withFaults && rng.chance(250)) {
+      faults.push(...changeByIsolatedLeader(rng, atMicros, nodes, timeoutMicros))
+    } else faults.push({ atMicros, forMicros: 1, trouble: change(rng, nodes) })
+    if (overlaps && rng.chance(500)) {
+      const laterMicros = atMicros + 1 + rng.below(rng.oneOf([1_000, 10_000, 100_000]))
+      const again = { ...change(rng, nodes), node: "leader" } as const
       faults.push({ atMicros: laterMicros, forMicros: 1, trouble: again })
     }
-    if (withFaults && dice.chance(600)) {
-      faults.push(...concurrentFault(dice, atMicros, nodes, timeoutMicros))
+    if (withFaults && rng.chance(600)) {
+      faults.push(...concurrentFault(rng, atMicros, nodes, timeoutMicros))
     }
-    atMicros += 1 + dice.exponential(gapMicros)
+    atMicros += 1 + rng.exponential(gapMicros)
   }
-  return dice.chance(700)
-    ? [...faults, ...unfinished(dice, safetyMicros, nodes, timeoutMicros)]
+  return rng.chance(700)
+    ? [...faults, ...unfinished(rng, safetyMicros, nodes, timeoutMicros)]
     : faults
 }
 
@@ -69,26 +69,26 @@ const draw = (
  * interrupt the change.
  */
 const unfinished = (
-  dice: Dice,
+  rng: Rng,
   safetyMicros: number,
   nodes: number,
   timeoutMicros: number
 ): ReadonlyArray<Fault> => {
-  const atMicros = Math.max(0, safetyMicros - timeoutMicros - dice.below(3 * timeoutMicros))
-  const laterMicros = atMicros + dice.below(timeoutMicros)
+  const atMicros = Math.max(0, safetyMicros - timeoutMicros - rng.below(3 * timeoutMicros))
+  const laterMicros = atMicros + rng.below(timeoutMicros)
   const forMicros = 10 * timeoutMicros
-  const request = { ...change(dice, nodes), node: "leader" } as const
-  const tag = dice.oneOf(["Kill", "Crash"] as const)
+  const request = { ...change(rng, nodes), node: "leader" } as const
+  const tag = rng.oneOf(["Kill", "Crash"] as const)
   const leaderFault: Fault = {
     atMicros: laterMicros,
     forMicros,
     trouble: { _tag: tag, node: "leader", while: "any" }
   }
-  switch (dice.oneOf(["deaf", "missing", "leaving"] as const)) {
+  switch (rng.oneOf(["deaf", "missing", "leaving"] as const)) {
     case "deaf": {
       // The new node was added as a learner, and soon receives no more messages.
       const [node] = request.order
-      const direction = dice.oneOf(["in", "both"] as const)
+      const direction = rng.oneOf(["in", "both"] as const)
       return [
         { atMicros, forMicros: 1, trouble: { ...request, add: 1 } },
         { ...leaderFault, trouble: { _tag: "Isolate", node: node!, direction } }
@@ -103,7 +103,7 @@ const unfinished = (
       ]
     case "leaving": {
       const leaves = { ...request, remove: 1, isLeaderFirst: true } as const
-      if (dice.chance(500)) {
+      if (rng.chance(500)) {
         // Isolate the leader while no other node has the joint configuration, and then crash it.
         return [
           { atMicros, forMicros: 1, trouble: leaves },
@@ -114,7 +114,7 @@ const unfinished = (
       // The leader appends the entry for its own removal, and crashes before any other node has
       // that entry (thesis 4.2.2, figure 4.6). Crash it late, so that the liveness phase usually
       // begins before the other nodes can elect a leader and continue without the entry.
-      const lateMicros = Math.max(0, safetyMicros - dice.below(2 * timeoutMicros))
+      const lateMicros = Math.max(0, safetyMicros - rng.below(2 * timeoutMicros))
       const node = "outsider"
       const direction = "out"
       return [
@@ -130,8 +130,8 @@ const unfinished = (
  * Chooses at random how many members to add and to remove. The nodes are selected only when the
  * change is requested, because the members at that time are not known in advance.
  */
-const change = (dice: Dice, nodes: number): ChangeMembers => {
-  const [add, remove] = dice.weighted<readonly [number, number]>([
+const change = (rng: Rng, nodes: number): ChangeMembers => {
+  const [add, remove] = rng.weighted<readonly [number, number]>([
     [[1, 0], 5],
     [[0, 1], 4],
     [[1, 1], 6],
@@ -143,11 +143,11 @@ const change = (dice: Dice, nodes: number): ChangeMembers => {
   ])
   return {
     _tag: "ChangeMembers",
-    node: dice.chance(500) ? "leader" : dice.below(nodes),
+    node: rng.chance(500) ? "leader" : rng.below(nodes),
     add,
     remove,
-    order: dice.shuffle(Array.from({ length: nodes }, (_, node) => node)),
-    isLeaderFirst: dice.chance(300)
+    order: rng.shuffle(Array.from({ length: nodes }, (_, node) => node)),
+    isLeaderFirst: rng.chance(300)
   }
 }
 
@@ -156,33 +156,33 @@ const change = (dice: Dice, nodes: number): ChangeMembers => {
  * leader is asked for another change. Then the old leader returns with its uncommitted change.
  */
 const changeByIsolatedLeader = (
-  dice: Dice,
+  rng: Rng,
   atMicros: number,
   nodes: number,
   timeoutMicros: number
 ): ReadonlyArray<Fault> => {
-  const request = { ...change(dice, nodes), node: "leader" } as const
-  const laterMicros = atMicros + timeoutMicros + dice.below(2 * timeoutMicros)
+  const request = { ...change(rng, nodes), node: "leader" } as const
+  const laterMicros = atMicros + timeoutMicros + rng.below(2 * timeoutMicros)
   return [
     {
-      atMicros: Math.max(0, atMicros - dice.below(2_000)),
-      forMicros: timeoutMicros + dice.below(3 * timeoutMicros),
-      trouble: { _tag: "Isolate", node: "leader", direction: dice.oneOf(["out", "both"]) }
+      atMicros: Math.max(0, atMicros - rng.below(2_000)),
+      forMicros: timeoutMicros + rng.below(3 * timeoutMicros),
+      trouble: { _tag: "Isolate", node: "leader", direction: rng.oneOf(["out", "both"]) }
     },
     { atMicros, forMicros: 1, trouble: request },
-    { atMicros: laterMicros, forMicros: 1, trouble: { ...change(dice, nodes), node: "leader" } }
+    { atMicros: laterMicros, forMicros: 1, trouble: { ...change(rng, nodes), node: "leader" } }
   ]
 }
 
 /** A fault of the leader or of a random node, shortly before the change, during it or after it. */
 const concurrentFault = (
-  dice: Dice,
+  rng: Rng,
   changeMicros: number,
   nodes: number,
   timeoutMicros: number
 ): ReadonlyArray<Fault> => {
-  const node: Target = dice.chance(500) ? "leader" : dice.below(nodes)
-  const trouble = dice.oneOf<FaultKind>([
+  const node: Target = rng.chance(500) ? "leader" : rng.below(nodes)
+  const trouble = rng.oneOf<FaultKind>([
     { _tag: "Isolate", node, direction: "both" },
     { _tag: "Isolate", node, direction: "in" },
     { _tag: "Isolate", node, direction: "out" },
@@ -193,11 +193,11 @@ const concurrentFault = (
     { _tag: "Crash", node, while: "writing" },
     { _tag: "Crash", node, while: "any" }
   ])
-  const atMicros = changeMicros + dice.between(-2_000, dice.oneOf([2_000, 20_000, 200_000]))
-  const forMicros = 1 + dice.below(4 * timeoutMicros)
+  const atMicros = changeMicros + rng.between(-2_000, rng.oneOf([2_000, 20_000, 200_000]))
+  const forMicros = 1 + rng.below(4 * timeoutMicros)
   const fault: Fault = { atMicros: Math.max(0, atMicros), forMicros, trouble }
-  if (!dice.chance(300)) return [fault]
+  if (!rng.chance(300)) return [fault]
   // Request another change while the first may be in progress, possibly under a new leader.
-  const laterMicros = atMicros + dice.below(3 * timeoutMicros)
-  return [fault, { atMicros: Math.max(0, laterMicros), forMicros: 1, trouble: change(dice, nodes) }]
+  const laterMicros = atMicros + rng.below(3 * timeoutMicros)
+  return [fault, { atMicros: Math.max(0, laterMicros), forMicros: 1, trouble: change(rng, nodes) }]
 }

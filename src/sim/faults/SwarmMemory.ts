@@ -5,7 +5,7 @@
  * affected.
  */
 import * as MemoryPolicy from "../../kv/store/MemoryPolicy.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Scenario } from "./Scenario.ts"
 
 /** Share of runs in which nodes have memory settings. */
@@ -14,13 +14,13 @@ const PRESENT_PER_MILLE = 300
 /** Share of those in which no key is evicted, and the store is nearly full most of the time. */
 const TIGHT_PER_MILLE = 200
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
-  if (!dice.chance(PRESENT_PER_MILLE)) return scenario
-  const isAlike = dice.chance(500)
-  const first = draw(dice)
-  const memory = Array.from({ length: scenario.nodes }, () => isAlike ? first : draw(dice))
-  if (!dice.chance(TIGHT_PER_MILLE)) return { ...scenario, memory }
-  const tight = { ...MemoryPolicy.defaults, limitBytes: dice.between(300, 900) }
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
+  if (!rng.chance(PRESENT_PER_MILLE)) return scenario
+  const isAlike = rng.chance(500)
+  const first = draw(rng)
+  const memory = Array.from({ length: scenario.nodes }, () => isAlike ? first : draw(rng))
+  if (!rng.chance(TIGHT_PER_MILLE)) return { ...scenario, memory }
+  const tight = { ...MemoryPolicy.defaults, limitBytes: rng.between(300, 900) }
   return { ...scenario, memory: memory.map(() => tight) }
 }
 
@@ -28,13 +28,13 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
 const SMALL_HEAP_PER_MILLE = 300
 
 /** Draws memory settings. A key takes about 350 bytes. */
-const draw = (dice: Dice): MemoryPolicy.Settings => ({
-  limitBytes: dice.weighted([
-    [dice.between(300, 3_000), 4],
-    [dice.between(3_000, 10_000), 4],
+const draw = (rng: Rng): MemoryPolicy.Settings => ({
+  limitBytes: rng.weighted([
+    [rng.between(300, 3_000), 4],
+    [rng.between(3_000, 10_000), 4],
     [0, 1]
   ]),
-  policy: dice.oneOf(MemoryPolicy.policies),
-  samples: dice.oneOf([5, 1, 10]),
-  ...(dice.chance(SMALL_HEAP_PER_MILLE) ? { heapLimitBytes: dice.between(1_000, 8_000) } : {})
+  policy: rng.oneOf(MemoryPolicy.policies),
+  samples: rng.oneOf([5, 1, 10]),
+  ...(rng.chance(SMALL_HEAP_PER_MILLE) ? { heapLimitBytes: rng.between(1_000, 8_000) } : {})
 })

@@ -5,7 +5,7 @@
 import { defaultLimits } from "../../raft/Limits.ts"
 import type { Application } from "../Application.ts"
 import { byName } from "../Applications.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Operation, Scenario } from "./Scenario.ts"
 import { range } from "./SwarmFamily.ts"
 import * as SwarmPipelines from "./SwarmPipelines.ts"
@@ -34,30 +34,30 @@ const CALM_MICROS = 3_000_000
 /** Redis clients and clients of `connect` overload slow disks by themselves. */
 const REQUESTS = { alone: 320, withOutsiders: 20 }
 
-export const tune = (dice: Dice, scenario: Scenario, application: Application): Scenario => {
-  if (!dice.chance(PRESENT_PER_MILLE)) return scenario
+export const tune = (rng: Rng, scenario: Scenario, application: Application): Scenario => {
+  if (!rng.chance(PRESENT_PER_MILLE)) return scenario
   const { bounds, disk, faults, limits, nodes, safetyMicros } = scenario
   const hasOutsiders = application === byName.clients || application === byName.redis
   const requests = hasOutsiders ? REQUESTS.withOutsiders : REQUESTS.alone
   const rates = BYTES_PER_SECOND[application === byName.clients ? "connect" : "usual"]
-  const targets = dice.oneOf([[dice.below(nodes)], range(nodes)])
+  const targets = rng.oneOf([[rng.below(nodes)], range(nodes)])
   // Each request has a client of its own, so that slow answers do not reduce the load.
   const surge = range(requests).map((at): Operation => ({
     id: at + 1,
     client: at + 1,
     atMicros: SURGE.fromMicros + Math.floor(at * SURGE.micros / requests),
     node: targets[at % targets.length]!,
-    request: application.request(at + 1, (arity) => dice.below(arity)),
+    request: application.request(at + 1, (arity) => rng.below(arity)),
     patienceMicros: undefined
   }))
   return {
     ...scenario,
     requestTimeoutMillis: REQUEST_TIMEOUT_MILLIS,
     limits: { ...limits, ...SNAPSHOTS },
-    bounds: { ...bounds, firstWindowBytes: dice.oneOf(FIRST_WINDOWS_BYTES) },
-    disk: { ...disk, bytesPerSecond: dice.oneOf<number>(rates) },
+    bounds: { ...bounds, firstWindowBytes: rng.oneOf(FIRST_WINDOWS_BYTES) },
+    disk: { ...disk, bytesPerSecond: rng.oneOf<number>(rates) },
     faults: faults.map((fault) => ({ ...fault, atMicros: CALM_MICROS + fault.atMicros })),
-    operations: SwarmPipelines.join(dice, surge),
+    operations: SwarmPipelines.join(rng, surge),
     safetyMicros: Math.max(CALM_MICROS + safetyMicros, SURGE.fromMicros + SURGE.micros)
   }
 }

@@ -3,7 +3,7 @@
  * is cut off together with exactly those nodes that must not be enough: the learners, or one half
  * of the joint configuration. So that configuration lasts, while the others may elect a leader.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, Scenario } from "./Scenario.ts"
 import { range } from "./SwarmFamily.ts"
 
@@ -18,20 +18,20 @@ const REPETITIONS = 2
 const FIRST_TIMEOUTS = 5
 const APART_TIMEOUTS = 12
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
   const nodes = MEMBERS + SPARES
-  const electionTimeoutMillis = dice.oneOf([150, 300])
+  const electionTimeoutMillis = rng.oneOf([150, 300])
   const timeoutMicros = 1_000 * electionTimeoutMillis
   const microsOf = (repetition: number): number =>
     (FIRST_TIMEOUTS + repetition * APART_TIMEOUTS) * timeoutMicros
   const safetyMicros = microsOf(REPETITIONS)
   const change = (atMicros: number): ReadonlyArray<Fault> => [{
     atMicros,
-    forMicros: dice.between(2, 6) * timeoutMicros,
+    forMicros: rng.between(2, 6) * timeoutMicros,
     trouble: {
       _tag: "Strand",
       node: "leader",
-      beside: dice.oneOf(["learners", "incoming", "outgoing"] as const)
+      beside: rng.oneOf(["learners", "incoming", "outgoing"] as const)
     }
   }, {
     atMicros,
@@ -40,8 +40,8 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
       _tag: "ChangeMembers",
       node: "leader",
       add: SPARES,
-      remove: dice.between(1, SPARES),
-      order: dice.shuffle(range(nodes)),
+      remove: rng.between(1, SPARES),
+      order: rng.shuffle(range(nodes)),
       isLeaderFirst: false
     }
   }]

@@ -6,7 +6,7 @@
 import * as FeatureLevel from "../../raft/FeatureLevel.ts"
 import type { Application, Request } from "../Application.ts"
 import { requestOf } from "../Application.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind, Link, Operation, Scenario } from "./Scenario.ts"
 import { range } from "./SwarmFamily.ts"
 import * as SwarmLeases from "./SwarmLeases.ts"
@@ -29,7 +29,7 @@ type Send = (at: number, length: number, count: number) => void
 
 /** One test. Its times are in election timeouts since its beginning. */
 interface Probe {
-  readonly dice: Dice
+  readonly rng: Rng
   /** A follower, and the other ones. */
   readonly holder: number
   readonly others: ReadonlyArray<number>
@@ -38,12 +38,12 @@ interface Probe {
   readonly reads: Send
 }
 
-export const tune = (dice: Dice, drawn: Scenario, application: Application): Scenario => {
+export const tune = (rng: Rng, drawn: Scenario, application: Application): Scenario => {
   const faults: Array<Fault> = []
   const operations: Array<Operation> = []
   const probeAt = (start: number): Probe => {
-    const [holder = 1, ...others] = dice.shuffle([...range(drawn.nodes)].slice(1))
-    const offsetMicros = dice.below(TIMEOUT_MICROS >> 1)
+    const [holder = 1, ...others] = rng.shuffle([...range(drawn.nodes)].slice(1))
+    const offsetMicros = rng.below(TIMEOUT_MICROS >> 1)
     const micros = (at: number): number => offsetMicros + Math.floor((start + at) * TIMEOUT_MICROS)
     const fault: Probe["fault"] = (at, length, trouble) =>
       void faults.push({
@@ -54,31 +54,31 @@ export const tune = (dice: Dice, drawn: Scenario, application: Application): Sce
     const send = (kind: Request["kind"]): Send => (at, length, count) => {
       for (const nth of range(count)) {
         const id = 1 + operations.length
-        const request = requestOf(application, kind, id, () => dice.below)
+        const request = requestOf(application, kind, id, () => rng.below)
         const node = kind === "read" ? "leader" : LEADER
         const atMicros = micros(at + nth * length / count)
         operations.push({ id, client: id, atMicros, node, request, patienceMicros: TIMEOUT_MICROS })
       }
     }
     fault(-1.5, 0, { _tag: "Transfer", node: "leader", to: LEADER })
-    return { dice, holder, others, fault, writes: send("write"), reads: send("read") }
+    return { rng, holder, others, fault, writes: send("write"), reads: send("read") }
   }
-  const quiet = SwarmLeases.quiet(dice, drawn)
-  const isReplacement = dice.chance(REPLACEMENTS_PER_MILLE)
+  const quiet = SwarmLeases.quiet(rng, drawn)
+  const isReplacement = rng.chance(REPLACEMENTS_PER_MILLE)
   if (isReplacement) replacedVoters(probeAt(4 * LONGER_TIMES), drawn.nodes)
   else {
     // In a smaller cluster, nobody can be elected without the leader and the holder.
-    const kinds = [...drawn.nodes >= 5 ? [fadingMajority] : [], ...dice.shuffle([...KINDS])]
+    const kinds = [...drawn.nodes >= 5 ? [fadingMajority] : [], ...rng.shuffle([...KINDS])]
     for (const nth of range(PROBES)) kinds[nth]!(probeAt(4 + nth * PROBE_TIMEOUTS))
   }
   // On a slow network, requests and grants are under way for some ticks.
-  const delay = { leastMicros: dice.oneOf([100, 100, 25_000]), meanMicros: 200 }
+  const delay = { leastMicros: rng.oneOf([100, 100, 25_000]), meanMicros: 200 }
   const scenario: Scenario = {
     ...quiet,
     network: { ...quiet.network, delay },
     electionTimeoutMillis: TIMEOUT_MILLIS,
     // With few heartbeats, the leader's own lease limits the length of a read lease.
-    heartbeatMillis: dice.oneOf([50, 150]),
+    heartbeatMillis: rng.oneOf([50, 150]),
     safetyMicros: (2 + PROBES * PROBE_TIMEOUTS) * TIMEOUT_MICROS,
     faults: faults.sort((one, other) => one.atMicros - other.atMicros),
     operations: operations.sort((one, other) => one.atMicros - other.atMicros)
@@ -90,9 +90,9 @@ const between = (node: number, others: ReadonlyArray<number>): ReadonlyArray<Lin
   others.flatMap((other): ReadonlyArray<Link> => [[node, other], [other, node]])
 
 /** The leader must wait for a holder until its lease has ended, and no longer. */
-const lostHolder = ({ dice, fault, holder: node, writes }: Probe): void => {
-  const length = dice.between(3, 15) / 10
-  const trouble = dice.oneOf<FaultKind>([
+const lostHolder = ({ rng, fault, holder: node, writes }: Probe): void => {
+  const length = rng.between(3, 15) / 10
+  const trouble = rng.oneOf<FaultKind>([
     { _tag: "Isolate", node, direction: "both" },
     { _tag: "Isolate", node, direction: "both" },
     { _tag: "Pause", node },
@@ -186,16 +186,16 @@ const LONGER_TIMES = 3
  * The spares replace all followers, and the leader is then cut off. They are free to vote long
  * before the promises of the old voters end, on which the leases rest.
  */
-const replacedVoters = ({ dice, fault, reads }: Probe, members: number): void => {
+const replacedVoters = ({ rng, fault, reads }: Probe, members: number): void => {
   const order = [...range(members + SPARES)].toReversed()
   const change = { add: SPARES, remove: members - 1, order, isLeaderFirst: false }
   fault(0, 0, { _tag: "ChangeMembers", node: LEADER, ...change })
-  if (dice.chance(500)) {
+  if (rng.chance(500)) {
     // A holder misses the recall, and the rounds of reads let the spares catch up at once.
     fault(0, 6, { _tag: "Cut", links: [[LEADER, 1]] })
     reads(0.02, 0.1, 4)
   }
-  fault(dice.oneOf([0.3, 0.5, 0.8, 2.5]), 6, { _tag: "Isolate", node: LEADER, direction: "both" })
+  fault(rng.oneOf([0.3, 0.5, 0.8, 2.5]), 6, { _tag: "Isolate", node: LEADER, direction: "both" })
 }
 
 const withSpares = (scenario: Scenario): Scenario => {

@@ -4,7 +4,7 @@
  * partitions and stalls of a disk that are long enough for a node to end its connections. In
  * some runs, clocks differ and jump by so little that no majority overrules them.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, Scenario } from "./Scenario.ts"
 import { range } from "./SwarmFamily.ts"
 
@@ -23,36 +23,36 @@ const STEP_DOWN_TIMEOUTS = 5
 /** Around the bound for the TTLs of a follower, and far beyond it. */
 const SKEWS = { perMille: 500, millis: [40, 200, 1_500], jumps: 3 } as const
 
-const withSmallSkews = (dice: Dice, scenario: Scenario): Scenario => {
-  if (!dice.chance(SKEWS.perMille)) return scenario
+const withSmallSkews = (rng: Rng, scenario: Scenario): Scenario => {
+  if (!rng.chance(SKEWS.perMille)) return scenario
   const { clocks, faults, nodes, safetyMicros } = scenario
-  const limit = dice.oneOf(SKEWS.millis)
-  const jumps = range(dice.between(0, SKEWS.jumps)).map((): Fault => ({
-    atMicros: dice.below(safetyMicros),
+  const limit = rng.oneOf(SKEWS.millis)
+  const jumps = range(rng.between(0, SKEWS.jumps)).map((): Fault => ({
+    atMicros: rng.below(safetyMicros),
     forMicros: 0,
-    trouble: { _tag: "Jump", node: dice.below(nodes), millis: dice.between(-limit, limit) }
+    trouble: { _tag: "Jump", node: rng.below(nodes), millis: rng.between(-limit, limit) }
   }))
   return {
     ...scenario,
-    clocks: clocks.map((clock) => ({ ...clock, skewMillis: dice.between(-limit, limit) })),
+    clocks: clocks.map((clock) => ({ ...clock, skewMillis: rng.between(-limit, limit) })),
     faults: [...faults, ...jumps].sort((one, other) => one.atMicros - other.atMicros)
   }
 }
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
   const { electionTimeoutMillis, faults, nodes, safetyMicros } = scenario
   const draw = (): ReadonlyArray<Fault> => {
-    const node = dice.below(nodes)
-    const atMicros = dice.below(safetyMicros)
-    const forMicros = dice.exponential(1_000 * electionTimeoutMillis)
-    const direction = dice.oneOf(["in", "both"] as const)
+    const node = rng.below(nodes)
+    const atMicros = rng.below(safetyMicros)
+    const forMicros = rng.exponential(1_000 * electionTimeoutMillis)
+    const direction = rng.oneOf(["in", "both"] as const)
     const outage: Fault = { atMicros, forMicros, trouble: { _tag: "Isolate", node, direction } }
     const stop: Fault = {
-      atMicros: atMicros + dice.below(forMicros),
+      atMicros: atMicros + rng.below(forMicros),
       forMicros,
       trouble: { _tag: "Stop", node }
     }
-    return dice.oneOf([
+    return rng.oneOf([
       [outage],
       [outage],
       [stop],
@@ -62,26 +62,26 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
       }, stop]
     ])
   }
-  const added = range(dice.between(0, EVENTS_LIMIT)).flatMap(draw)
-  const redisClients = dice.between(3, 5)
+  const added = range(rng.between(0, EVENTS_LIMIT)).flatMap(draw)
+  const redisClients = rng.between(3, 5)
   const partition: Fault = {
-    atMicros: dice.below(safetyMicros),
-    forMicros: dice.between(PARTITION.leastMicros, PARTITION.mostMicros),
+    atMicros: rng.below(safetyMicros),
+    forMicros: rng.between(PARTITION.leastMicros, PARTITION.mostMicros),
     trouble: {
       _tag: "Isolate",
-      node: dice.chance(500) ? "leader" : dice.below(nodes),
+      node: rng.chance(500) ? "leader" : rng.below(nodes),
       direction: "both"
     }
   }
-  const hasPartition = dice.chance(PARTITION.perMille)
+  const hasPartition = rng.chance(PARTITION.perMille)
   // It begins after the other faults, because it only matters while the other nodes commit.
   const stall: Fault = {
     atMicros: safetyMicros,
     forMicros: partition.forMicros + STEP_DOWN_TIMEOUTS * 1_000 * electionTimeoutMillis,
-    trouble: { _tag: "Stall", node: dice.chance(500) ? "leader" : dice.below(nodes) }
+    trouble: { _tag: "Stall", node: rng.chance(500) ? "leader" : rng.below(nodes) }
   }
-  const long = hasPartition ? [partition] : dice.chance(STALL_PER_MILLE) ? [stall] : []
-  return withSmallSkews(dice, {
+  const long = hasPartition ? [partition] : rng.chance(STALL_PER_MILLE) ? [stall] : []
+  return withSmallSkews(rng, {
     ...scenario,
     application: "redis",
     redisClients,

@@ -8,7 +8,7 @@
  * Replays have their own random generator, so that they do not change the faults that
  * SwarmFaults.ts generates for a seed.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, Link, Operation } from "./Scenario.ts"
 
 /** Share of runs in which a node is killed, and its old messages then arrive again. */
@@ -21,19 +21,19 @@ const ASKED_PER_MILLE = 700
 const DEATHS_LIMIT = 3
 
 export const draw = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   safetyMicros: number,
   electionTimeoutMillis: number
 ): ReadonlyArray<Fault> => {
-  if (nodes === 1 || !dice.chance(PRESENT_PER_MILLE)) return []
+  if (nodes === 1 || !rng.chance(PRESENT_PER_MILLE)) return []
   const timeoutMicros = 1_000 * electionTimeoutMillis
   const faults: Array<Fault> = []
-  let atMicros = 2 * timeoutMicros + dice.exponential(2 * timeoutMicros)
+  let atMicros = 2 * timeoutMicros + rng.exponential(2 * timeoutMicros)
   while (atMicros < safetyMicros) {
-    const echo = drawEcho(dice, nodes, atMicros, timeoutMicros)
+    const echo = drawEcho(rng, nodes, atMicros, timeoutMicros)
     faults.push(...echo)
-    atMicros += echo[0]!.forMicros + dice.exponential(2 * timeoutMicros)
+    atMicros += echo[0]!.forMicros + rng.exponential(2 * timeoutMicros)
   }
   return faults
 }
@@ -44,25 +44,25 @@ export const draw = (
  * earlier processes arrive again while a new process is running.
  */
 const drawEcho = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   atMicros: number,
   timeoutMicros: number
 ): ReadonlyArray<Fault> => {
-  const node = dice.below(nodes)
+  const node = rng.below(nodes)
   const others = Array.from({ length: nodes }, (_, each) => each).filter((each) => each !== node)
   const outgoing = others.map((to): Link => [node, to])
-  const links = dice.chance(300)
+  const links = rng.chance(300)
     ? outgoing
     : [...outgoing, ...others.map((from): Link => [from, node])]
   const deaths: Array<Fault> = []
   let nextMicros = atMicros
-  for (let left = dice.between(2, DEATHS_LIMIT); left > 0; left--) {
-    const forMicros = 1 + dice.below(timeoutMicros >> 2)
+  for (let left = rng.between(2, DEATHS_LIMIT); left > 0; left--) {
+    const forMicros = 1 + rng.below(timeoutMicros >> 2)
     const trouble = { _tag: "Kill", node, while: "any" } as const
     deaths.push({ atMicros: nextMicros, forMicros, trouble })
     const leastMicros = left > 1 ? timeoutMicros : timeoutMicros >> 2
-    nextMicros += forMicros + leastMicros + dice.exponential(2 * leastMicros)
+    nextMicros += forMicros + leastMicros + rng.exponential(2 * leastMicros)
   }
   return [
     {
@@ -76,7 +76,7 @@ const drawEcho = (
 
 /** Sends many client requests to the node that is killed, so that it has messages to repeat. */
 export const aimRequests = (
-  dice: Dice,
+  rng: Rng,
   operations: ReadonlyArray<Operation>,
   faults: ReadonlyArray<Fault>
 ): ReadonlyArray<Operation> => {
@@ -85,7 +85,7 @@ export const aimRequests = (
     const echo = echoes.find(({ atMicros, forMicros }) =>
       operation.atMicros >= atMicros && operation.atMicros < atMicros + forMicros
     )
-    if (echo?.trouble._tag !== "Echo" || !dice.chance(ASKED_PER_MILLE)) return operation
+    if (echo?.trouble._tag !== "Echo" || !rng.chance(ASKED_PER_MILLE)) return operation
     return { ...operation, node: echo.trouble.links[0]![0] }
   })
 }

@@ -2,16 +2,16 @@
  * Sequences of faults that lead a cluster into states in which consensus bugs show. Independent
  * faults rarely lead to such states.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind, Link, Operation, Target } from "./Scenario.ts"
 import type { Family } from "./SwarmFamily.ts"
 import { between, range } from "./SwarmFamily.ts"
 
 /** Breaks connections although no process has died, in some runs repeatedly. */
-export const resets: Family = ({ atMicros, dice, forMicros, nodes }) => {
-  const all = dice.shuffle(between(range(nodes), range(nodes)).filter(([a, b]) => a !== b))
-  const links = all.slice(0, dice.between(1, Math.max(1, all.length)))
-  return Array.from({ length: dice.between(1, 5) }, (_, at): Fault => ({
+export const resets: Family = ({ atMicros, rng, forMicros, nodes }) => {
+  const all = rng.shuffle(between(range(nodes), range(nodes)).filter(([a, b]) => a !== b))
+  const links = all.slice(0, rng.between(1, Math.max(1, all.length)))
+  return Array.from({ length: rng.between(1, 5) }, (_, at): Fault => ({
     atMicros: atMicros + Math.floor(at * forMicros / 4),
     forMicros: 1,
     trouble: { _tag: "Reset", links }
@@ -34,7 +34,7 @@ interface Burst {
   readonly forMicros: number
 }
 
-type Kind = (dice: Dice, nodes: number, atMicros: number, timeoutMicros: number) => FaultSequence
+type Kind = (rng: Rng, nodes: number, atMicros: number, timeoutMicros: number) => FaultSequence
 
 const fault = (atMicros: number, forMicros: number, trouble: FaultKind): Fault => ({
   atMicros: Math.max(0, Math.floor(atMicros)),
@@ -49,18 +49,18 @@ const linksOf = (node: number, nodes: number): ReadonlyArray<Link> => {
 
 /** Picks random faults for a node that is catching up after an outage. */
 const faultsWhileCatchingUp = (
-  dice: Dice,
+  rng: Rng,
   node: number,
   nodes: number,
   atMicros: number,
   timeoutMicros: number
 ): ReadonlyArray<Fault> => {
-  const soon = atMicros + dice.below(timeoutMicros >> 1)
-  const awhile = dice.below(2 * timeoutMicros)
+  const soon = atMicros + rng.below(timeoutMicros >> 1)
+  const awhile = rng.below(2 * timeoutMicros)
   const reset = (at: number) => fault(at, 1, { _tag: "Reset", links: linksOf(node, nodes) })
   const stall = fault(atMicros - 1, timeoutMicros, { _tag: "Stall", node })
-  const slow = fault(soon - dice.below(timeoutMicros >> 2), timeoutMicros, { _tag: "Stall", node })
-  return dice.weighted<ReadonlyArray<Fault>>([
+  const slow = fault(soon - rng.below(timeoutMicros >> 2), timeoutMicros, { _tag: "Stall", node })
+  return rng.weighted<ReadonlyArray<Fault>>([
     [[], 2],
     [[fault(atMicros - 1, awhile, { _tag: "Crash", node, while: "writing" })], 2],
     [[fault(atMicros - 1, awhile, { _tag: "Crash", node, while: "synced" })], 2],
@@ -80,12 +80,12 @@ const faultsWhileCatchingUp = (
  * Isolates a leader while many clients send it requests, so that it appends entries that no other
  * node has. The others elect a new leader. Then the old leader returns.
  */
-const deposed: Kind = (dice, nodes, atMicros, timeoutMicros) => {
-  const node = dice.below(nodes)
-  const cutMicros = atMicros + dice.below(timeoutMicros)
-  const forMicros = Math.floor(timeoutMicros * dice.between(10, 50) / 10)
+const deposed: Kind = (rng, nodes, atMicros, timeoutMicros) => {
+  const node = rng.below(nodes)
+  const cutMicros = atMicros + rng.below(timeoutMicros)
+  const forMicros = Math.floor(timeoutMicros * rng.between(10, 50) / 10)
   const untilMicros = cutMicros + forMicros
-  const direction = dice.oneOf(["both", "both", "out", "in"] as const)
+  const direction = rng.oneOf(["both", "both", "out", "in"] as const)
   return {
     atMicros,
     returns: { node, atMicros: untilMicros },
@@ -94,17 +94,17 @@ const deposed: Kind = (dice, nodes, atMicros, timeoutMicros) => {
     faults: [
       fault(atMicros, 1, { _tag: "Transfer", node: "leader", to: node }),
       fault(cutMicros, forMicros, { _tag: "Isolate", node, direction }),
-      ...faultsWhileCatchingUp(dice, node, nodes, untilMicros, timeoutMicros)
+      ...faultsWhileCatchingUp(rng, node, nodes, untilMicros, timeoutMicros)
     ]
   }
 }
 
 /** Disables a node until the others have compacted entries that it lacks. */
-const leftBehind: Kind = (dice, nodes, atMicros, timeoutMicros) => {
-  const node = dice.below(nodes)
-  const forMicros = timeoutMicros * dice.between(1, 5)
+const leftBehind: Kind = (rng, nodes, atMicros, timeoutMicros) => {
+  const node = rng.below(nodes)
+  const forMicros = timeoutMicros * rng.between(1, 5)
   const untilMicros = atMicros + forMicros
-  const trouble = dice.oneOf<FaultKind>([
+  const trouble = rng.oneOf<FaultKind>([
     { _tag: "Isolate", node, direction: "both" },
     { _tag: "Isolate", node, direction: "in" },
     { _tag: "Crash", node, while: "writing" },
@@ -118,7 +118,7 @@ const leftBehind: Kind = (dice, nodes, atMicros, timeoutMicros) => {
     burst: { node: "leader", atMicros, forMicros },
     faults: [
       fault(atMicros, forMicros, trouble),
-      ...faultsWhileCatchingUp(dice, node, nodes, untilMicros, timeoutMicros)
+      ...faultsWhileCatchingUp(rng, node, nodes, untilMicros, timeoutMicros)
     ]
   }
 }
@@ -127,23 +127,23 @@ const leftBehind: Kind = (dice, nodes, atMicros, timeoutMicros) => {
  * Disables the leader, and stalls the disks or the links of some nodes, so that their votes arrive
  * late.
  */
-const lateVotes: Kind = (dice, nodes, atMicros, timeoutMicros) => {
-  const goneMicros = timeoutMicros * dice.between(2, 5)
+const lateVotes: Kind = (rng, nodes, atMicros, timeoutMicros) => {
+  const goneMicros = timeoutMicros * rng.between(2, 5)
   const lateMicros = atMicros + timeoutMicros
-  const late = (): number => (timeoutMicros >> 1) + dice.below(2 * timeoutMicros)
-  const gone = dice.oneOf<FaultKind>([
+  const late = (): number => (timeoutMicros >> 1) + rng.below(2 * timeoutMicros)
+  const gone = rng.oneOf<FaultKind>([
     { _tag: "Crash", node: "leader", while: "any" },
     { _tag: "Isolate", node: "leader", direction: "both" },
     { _tag: "Isolate", node: "leader", direction: "out" },
     { _tag: "Pause", node: "leader" }
   ])
-  const voters = range(nodes).filter(() => dice.chance(500))
+  const voters = range(nodes).filter(() => rng.chance(500))
   const answers = voters.map((node) => {
     const others = range(nodes).filter((other) => other !== node)
     return fault(
-      lateMicros + dice.below(timeoutMicros),
+      lateMicros + rng.below(timeoutMicros),
       late(),
-      dice.chance(500) ? { _tag: "Stall", node } : { _tag: "Clog", links: between([node], others) }
+      rng.chance(500) ? { _tag: "Stall", node } : { _tag: "Clog", links: between([node], others) }
     )
   })
   return {
@@ -155,15 +155,15 @@ const lateVotes: Kind = (dice, nodes, atMicros, timeoutMicros) => {
 }
 
 /** Cuts the power of nodes, mostly at the end of a sync, when the next write has not begun yet. */
-const betweenSyncs: Kind = (dice, nodes, atMicros, timeoutMicros) => {
+const betweenSyncs: Kind = (rng, nodes, atMicros, timeoutMicros) => {
   const faults: Array<Fault> = []
   let nextMicros = atMicros
-  for (let left = dice.between(2, 5); left > 0; left--) {
-    const forMicros = timeoutMicros + dice.below(timeoutMicros)
-    const node = dice.oneOf<Target>(["leader", "candidate", dice.below(nodes), dice.below(nodes)])
-    const when = dice.oneOf(["synced", "synced", "writing"] as const)
+  for (let left = rng.between(2, 5); left > 0; left--) {
+    const forMicros = timeoutMicros + rng.below(timeoutMicros)
+    const node = rng.oneOf<Target>(["leader", "candidate", rng.below(nodes), rng.below(nodes)])
+    const when = rng.oneOf(["synced", "synced", "writing"] as const)
     faults.push(fault(nextMicros, forMicros, { _tag: "Crash", node, while: when }))
-    nextMicros += dice.below(2 * timeoutMicros)
+    nextMicros += rng.below(2 * timeoutMicros)
   }
   return {
     atMicros,
@@ -173,9 +173,9 @@ const betweenSyncs: Kind = (dice, nodes, atMicros, timeoutMicros) => {
   }
 }
 
-export const draw: Kind = (dice, nodes, atMicros, timeoutMicros) =>
-  dice.weighted<Kind>([[deposed, 5], [leftBehind, 3], [lateVotes, 3], [betweenSyncs, 2]])(
-    dice,
+export const draw: Kind = (rng, nodes, atMicros, timeoutMicros) =>
+  rng.weighted<Kind>([[deposed, 5], [leftBehind, 3], [lateVotes, 3], [betweenSyncs, 2]])(
+    rng,
     nodes,
     atMicros,
     timeoutMicros

@@ -7,7 +7,7 @@
  */
 import type { Application, Request } from "../Application.ts"
 import { requestOf } from "../Application.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { Fault, FaultKind, Operation, Scenario } from "./Scenario.ts"
 import type { FaultSequence } from "./SwarmSequences.ts"
 import * as SwarmSequences from "./SwarmSequences.ts"
@@ -18,54 +18,54 @@ const FIRST_TIMEOUTS = 3
 /**
  * When a client gives up a request, in election timeouts. This is soon, because the run is short.
  */
-const PATIENCE_TIMEOUTS = 6
+const MAX_WAIT_TIMEOUTS = 6
 
-export const tune = (dice: Dice, scenario: Scenario, application: Application): Scenario => {
+export const tune = (rng: Rng, scenario: Scenario, application: Application): Scenario => {
   const { nodes } = scenario
-  const electionTimeoutMillis = dice.oneOf([150, 150, 200, 300])
+  const electionTimeoutMillis = rng.oneOf([150, 150, 200, 300])
   const timeoutMicros = 1_000 * electionTimeoutMillis
   const sequences: Array<FaultSequence> = []
   let atMicros = FIRST_TIMEOUTS * timeoutMicros
-  for (let left = dice.between(2, 5); left > 0; left--) {
-    const sequence = SwarmSequences.draw(dice, nodes, atMicros, timeoutMicros)
+  for (let left = rng.between(2, 5); left > 0; left--) {
+    const sequence = SwarmSequences.draw(rng, nodes, atMicros, timeoutMicros)
     sequences.push(sequence)
-    atMicros = sequence.untilMicros + dice.below(2 * timeoutMicros)
+    atMicros = sequence.untilMicros + rng.below(2 * timeoutMicros)
   }
   const faults = sequences.flatMap((sequence) => sequence.faults)
-  const others = [...drawDiskDamage(dice, nodes, atMicros), ...drawBusy(dice, nodes, atMicros)]
-  const safetyMicros = atMicros + dice.below(timeoutMicros)
+  const others = [...drawDiskDamage(rng, nodes, atMicros), ...drawBusy(rng, nodes, atMicros)]
+  const safetyMicros = atMicros + rng.below(timeoutMicros)
   return {
     ...scenario,
     electionTimeoutMillis,
-    heartbeatMillis: Math.max(10, Math.floor(electionTimeoutMillis / dice.between(3, 6))),
-    requestTimeoutMillis: dice.oneOf([500, 1_000, 2_000]),
+    heartbeatMillis: Math.max(10, Math.floor(electionTimeoutMillis / rng.between(3, 6))),
+    requestTimeoutMillis: rng.oneOf([500, 1_000, 2_000]),
     safetyMicros,
-    limits: { ...scenario.limits, ...drawLimits(dice) },
-    network: drawNetwork(dice, scenario.network, timeoutMicros),
-    disk: drawDisk(dice, scenario.disk, timeoutMicros),
+    limits: { ...scenario.limits, ...drawLimits(rng) },
+    network: drawNetwork(rng, scenario.network, timeoutMicros),
+    disk: drawDisk(rng, scenario.disk, timeoutMicros),
     faults: [...faults, ...others].sort((one, other) => one.atMicros - other.atMicros),
-    operations: drawOperations(dice, nodes, sequences, application, timeoutMicros)
+    operations: drawOperations(rng, nodes, sequences, application, timeoutMicros)
       .filter((operation) => operation.atMicros < safetyMicros)
   }
 }
 
 /** Draws limits that are often far below the defaults, so that nodes reach them all the time. */
-const drawLimits = (dice: Dice): Partial<Scenario["limits"]> => ({
-  appendBytes: dice.weighted([[1, 2], [dice.between(50, 400), 3], [1 << 20, 2]]),
-  inflightAppends: dice.weighted([[1, 1], [dice.between(2, 5), 1], [64, 2]]),
-  applyBytes: dice.weighted([[1, 1], [dice.between(50, 400), 1], [1 << 20, 2]]),
-  uncommittedBytes: dice.weighted([[dice.between(500, 4_000), 1], [1 << 26, 4]]),
+const drawLimits = (rng: Rng): Partial<Scenario["limits"]> => ({
+  appendBytes: rng.weighted([[1, 2], [rng.between(50, 400), 3], [1 << 20, 2]]),
+  inflightAppends: rng.weighted([[1, 1], [rng.between(2, 5), 1], [64, 2]]),
+  applyBytes: rng.weighted([[1, 1], [rng.between(50, 400), 1], [1 << 20, 2]]),
+  uncommittedBytes: rng.weighted([[rng.between(500, 4_000), 1], [1 << 26, 4]]),
   // `snapshotEntries` is either small enough that nearly every outage spans a snapshot, or too
   // large for any snapshot to be taken.
-  snapshotEntries: dice.weighted([
-    [dice.between(3, 10), 3],
-    [dice.between(10, 40), 3],
+  snapshotEntries: rng.weighted([
+    [rng.between(3, 10), 3],
+    [rng.between(10, 40), 3],
     [10_000, 3]
   ]),
   snapshotBytes: 1 << 27,
-  trailingEntries: dice.weighted([[0, 2], [dice.between(1, 5), 3], [dice.between(5, 20), 1]]),
+  trailingEntries: rng.weighted([[0, 2], [rng.between(1, 5), 3], [rng.between(5, 20), 1]]),
   trailingBytes: 1 << 25,
-  chunkBytes: dice.weighted([[dice.between(100, 500), 2], [1 << 16, 3]])
+  chunkBytes: rng.weighted([[rng.between(100, 500), 2], [1 << 16, 3]])
 })
 
 /**
@@ -73,27 +73,27 @@ const drawLimits = (dice: Dice): Partial<Scenario["limits"]> => ({
  * arrive in a later term.
  */
 const drawNetwork = (
-  dice: Dice,
+  rng: Rng,
   network: Scenario["network"],
   timeoutMicros: number
 ): Scenario["network"] => ({
   ...network,
   delay: {
-    leastMicros: dice.between(50, 500),
-    meanMicros: dice.weighted([[300, 4], [timeoutMicros >> 5, 3], [timeoutMicros >> 3, 1]])
+    leastMicros: rng.between(50, 500),
+    meanMicros: rng.weighted([[300, 4], [timeoutMicros >> 5, 3], [timeoutMicros >> 3, 1]])
   },
-  dropPerMille: dice.weighted([[0, 3], [20, 2], [100, 1]]),
-  duplicatePerMille: dice.weighted([[0, 2], [50, 1]]),
-  reorderPerMille: dice.weighted([[0, 1], [50, 2], [200, 1]]),
+  dropPerMille: rng.weighted([[0, 3], [20, 2], [100, 1]]),
+  duplicatePerMille: rng.weighted([[0, 2], [50, 1]]),
+  reorderPerMille: rng.weighted([[0, 1], [50, 2], [200, 1]]),
   heldBack: {
     leastMicros: 1_000,
-    meanMicros: Math.floor(timeoutMicros * dice.oneOf([1, 4, 8, 16]) / 4)
+    meanMicros: Math.floor(timeoutMicros * rng.oneOf([1, 4, 8, 16]) / 4)
   },
-  silence: { leastMicros: 100, meanMicros: dice.oneOf([1_000, timeoutMicros, 4 * timeoutMicros]) }
+  silence: { leastMicros: 100, meanMicros: rng.oneOf([1_000, timeoutMicros, 4 * timeoutMicros]) }
 })
 
 const drawDisk = (
-  dice: Dice,
+  rng: Rng,
   disk: Scenario["disk"],
   timeoutMicros: number
 ): Scenario["disk"] => ({
@@ -101,13 +101,13 @@ const drawDisk = (
   write: { leastMicros: 0, meanMicros: 0 },
   sync: {
     leastMicros: 50,
-    meanMicros: dice.weighted([[200, 4], [timeoutMicros >> 5, 3], [timeoutMicros >> 3, 1]])
+    meanMicros: rng.weighted([[200, 4], [timeoutMicros >> 5, 3], [timeoutMicros >> 3, 1]])
   },
-  stallPerMille: dice.weighted([[0, 2], [30, 2], [150, 1]]),
-  stall: { leastMicros: 1_000, meanMicros: dice.oneOf([timeoutMicros >> 1, 2 * timeoutMicros]) },
+  stallPerMille: rng.weighted([[0, 2], [30, 2], [150, 1]]),
+  stall: { leastMicros: 1_000, meanMicros: rng.oneOf([timeoutMicros >> 1, 2 * timeoutMicros]) },
   read: {
     leastMicros: 10,
-    meanMicros: dice.weighted([
+    meanMicros: rng.weighted([
       [50, 2],
       [timeoutMicros >> 6, 2],
       [timeoutMicros >> 4, 2],
@@ -119,17 +119,17 @@ const drawDisk = (
 /** Share of short runs in which one disk loses or damages synced data. */
 const DISK_DAMAGE_PER_MILLE = 250
 
-const drawDiskDamage = (dice: Dice, nodes: number, untilMicros: number): ReadonlyArray<Fault> => {
-  if (nodes < 3 || !dice.chance(DISK_DAMAGE_PER_MILLE)) return []
-  const _tag = dice.weighted<"Wipe" | "Rot" | "Misdirect">([
+const drawDiskDamage = (rng: Rng, nodes: number, untilMicros: number): ReadonlyArray<Fault> => {
+  if (nodes < 3 || !rng.chance(DISK_DAMAGE_PER_MILLE)) return []
+  const _tag = rng.weighted<"Wipe" | "Rot" | "Misdirect">([
     ["Wipe", 5],
     ["Rot", 3],
     ["Misdirect", 1]
   ])
-  const atMicros = (untilMicros >> 2) + dice.below(untilMicros >> 1)
-  const forMicros = 1 + dice.below(untilMicros >> 3)
-  const node = dice.below(nodes)
-  const isLast = _tag === "Rot" && dice.chance(700)
+  const atMicros = (untilMicros >> 2) + rng.below(untilMicros >> 1)
+  const forMicros = 1 + rng.below(untilMicros >> 3)
+  const node = rng.below(nodes)
+  const isLast = _tag === "Rot" && rng.chance(700)
   const trouble: FaultKind = isLast ? { _tag, node, isLast } : { _tag, node }
   return [{ atMicros, forMicros, trouble }]
 }
@@ -138,12 +138,12 @@ const drawDiskDamage = (dice: Dice, nodes: number, untilMicros: number): Readonl
 const BUSY_PER_MILLE = 300
 
 /** Blocks event loops many times, each for about as long as a few messages take. */
-const drawBusy = (dice: Dice, nodes: number, untilMicros: number): ReadonlyArray<Fault> => {
-  if (!dice.chance(BUSY_PER_MILLE)) return []
-  return Array.from({ length: dice.between(10, 60) }, () => ({
-    atMicros: dice.below(untilMicros),
-    forMicros: 1 + dice.exponential(5_000),
-    trouble: { _tag: "Busy", node: dice.below(nodes) }
+const drawBusy = (rng: Rng, nodes: number, untilMicros: number): ReadonlyArray<Fault> => {
+  if (!rng.chance(BUSY_PER_MILLE)) return []
+  return Array.from({ length: rng.between(10, 60) }, () => ({
+    atMicros: rng.below(untilMicros),
+    forMicros: 1 + rng.exponential(5_000),
+    trouble: { _tag: "Busy", node: rng.below(nodes) }
   }))
 }
 
@@ -155,7 +155,7 @@ const QUIET_TIMES = 4
  * burst of requests goes to one node (`burst.node`).
  */
 const drawOperations = (
-  dice: Dice,
+  rng: Rng,
   nodes: number,
   sequences: ReadonlyArray<FaultSequence>,
   application: Application,
@@ -163,40 +163,40 @@ const drawOperations = (
 ): ReadonlyArray<Operation> => {
   const drafts: Array<readonly [atMicros: number, node: Operation["node"], kind: Request["kind"]]> =
     []
-  const gapMicros = Math.floor(timeoutMicros / dice.between(2, 6))
-  const writesPerMille = dice.oneOf([300, 600, 900])
+  const gapMicros = Math.floor(timeoutMicros / rng.between(2, 6))
+  const writesPerMille = rng.oneOf([300, 600, 900])
   for (const { atMicros, burst, returns, untilMicros } of sequences) {
     const endMicros = untilMicros + timeoutMicros
     // When a node returns after an outage, often send it many reads. It must not answer them from
     // its outdated state while it catches up.
-    const readsMostly = returns !== undefined && dice.chance(700)
+    const readsMostly = returns !== undefined && rng.chance(700)
     const readsMicros = readsMostly ? returns.atMicros : endMicros
     // Sometimes reduce the requests to random nodes. If `burst.node` is an isolated leader, it then
     // appends more entries than the rest of the cluster.
-    const meanGapMicros = dice.chance(400) ? QUIET_TIMES * gapMicros : gapMicros
-    for (let at = atMicros; at < readsMicros; at += 1 + dice.exponential(meanGapMicros)) {
-      drafts.push([at, dice.below(nodes), dice.chance(writesPerMille) ? "write" : "read"])
+    const meanGapMicros = rng.chance(400) ? QUIET_TIMES * gapMicros : gapMicros
+    for (let at = atMicros; at < readsMicros; at += 1 + rng.exponential(meanGapMicros)) {
+      drafts.push([at, rng.below(nodes), rng.chance(writesPerMille) ? "write" : "read"])
     }
     if (readsMostly) {
       for (
         let at = readsMicros;
         at < endMicros;
-        at += 1 + dice.exponential(timeoutMicros / 10)
+        at += 1 + rng.exponential(timeoutMicros / 10)
       ) {
-        drafts.push([at, returns.node, dice.chance(900) ? "read" : "write"])
+        drafts.push([at, returns.node, rng.chance(900) ? "read" : "write"])
       }
     }
-    const requests = dice.weighted([[dice.between(4, 15), 3], [dice.between(20, 50), 1]])
+    const requests = rng.weighted([[rng.between(4, 15), 3], [rng.between(20, 50), 1]])
     for (let left = requests; left > 0; left--) {
-      const at = burst.atMicros + dice.below(burst.forMicros)
-      drafts.push([at, burst.node, dice.chance(850) ? "write" : "read"])
+      const at = burst.atMicros + rng.below(burst.forMicros)
+      drafts.push([at, burst.node, rng.chance(850) ? "write" : "read"])
     }
   }
   drafts.sort(([one], [other]) => one - other)
-  const patienceMicros = PATIENCE_TIMEOUTS * timeoutMicros
+  const patienceMicros = MAX_WAIT_TIMEOUTS * timeoutMicros
   return drafts.map(([atMicros, node, kind], at) => {
     const id = at + 1
-    const request = requestOf(application, kind, id, () => dice.below)
+    const request = requestOf(application, kind, id, () => rng.below)
     return { id, client: id, atMicros, node, request, patienceMicros }
   })
 }

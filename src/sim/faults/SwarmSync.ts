@@ -3,7 +3,7 @@
  * then lack entries that it has acknowledged (raft/election/Rejoining.ts). This module has its own
  * random generator, so that it does not change the other random choices for a seed.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import * as Damage from "./Damage.ts"
 import type { Fault, FaultKind, Scenario } from "./Scenario.ts"
 import { range } from "./SwarmFamily.ts"
@@ -13,14 +13,14 @@ const RUNS_PER_MILLE = 250
 /** Chance that an `everysec` run gets extra faults, in which nodes lose acknowledged entries. */
 const LOSSES_PER_MILLE = 700
 
-export const tune = (dice: Dice, scenario: Scenario): Scenario => {
-  const isChosen = dice.chance(RUNS_PER_MILLE)
+export const tune = (rng: Rng, scenario: Scenario): Scenario => {
+  const isChosen = rng.chance(RUNS_PER_MILLE)
   // Sync every write in runs that destroy synced data: the cluster would not survive if other nodes
   // also lost unsynced data.
   const hasDamage = Damage.nodesOf(scenario).size > 0
   if (!isChosen || hasDamage) return scenario
-  const losses = scenario.nodes > 2 && dice.chance(LOSSES_PER_MILLE)
-    ? drawLosses(dice, scenario)
+  const losses = scenario.nodes > 2 && rng.chance(LOSSES_PER_MILLE)
+    ? drawLosses(rng, scenario)
     : []
   return {
     ...scenario,
@@ -36,7 +36,7 @@ export const tune = (dice: Dice, scenario: Scenario): Scenario => {
  * could then elect a leader that lacks the entries.
  */
 const drawLosses = (
-  dice: Dice,
+  rng: Rng,
   { electionTimeoutMillis, nodes, safetyMicros }: Scenario
 ): ReadonlyArray<Fault> => {
   const timeoutMicros = 1_000 * electionTimeoutMillis
@@ -49,9 +49,9 @@ const drawLosses = (
     })
   }
   const some = (least: number, most: number): number =>
-    timeoutMicros * dice.between(10 * least, 10 * most) / 10
+    timeoutMicros * rng.between(10 * least, 10 * most) / 10
   for (let at = some(2, 5); at < safetyMicros; at += some(8, 14)) {
-    const [loser, ...others] = dice.shuffle([...range(nodes)])
+    const [loser, ...others] = rng.shuffle([...range(nodes)])
     const cutOff = others.slice(0, (nodes - 1) >> 1)
     const cutMicros = some(0.3, 2)
     const end = at + cutMicros

@@ -2,7 +2,7 @@
  * A simulated Redis client, for the life of one connection. It sends pipelines, sometimes without
  * waiting for the last, and leaves at any moment: by closing its sending side, or by a reset.
  */
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import { EPOCH_MILLIS } from "../engine/SimClock.ts"
 import type { SimScheduler } from "../engine/SimScheduler.ts"
 import { NO_NODE } from "../engine/Timeline.ts"
@@ -28,9 +28,9 @@ const UNANSWERED_LIMIT = 12
 /** Share of the pipelines that a bulk load follows, if the disks have a throughput. */
 const BULK_PER_MILLE = 100
 
-export interface Parts {
+export interface Dependencies {
   readonly world: World
-  readonly dice: Dice
+  readonly rng: Rng
   readonly name: string
   readonly scheduler: SimScheduler
   readonly delayMicros: () => number
@@ -44,22 +44,22 @@ export interface Parts {
 export class RedisClient {
   readonly transcript: Transcript
   readonly socket: SimSocket
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   #state: "Sending" | "Reading" | "Gone" = "Sending"
   #answered = 0
   #unparsed = ""
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: Dependencies) {
+    this.#deps = deps
     this.transcript = {
-      name: parts.name,
-      habits: RedisRequests.drawHabits(parts.dice),
+      name: deps.name,
+      habits: RedisRequests.drawHabits(deps.rng),
       calls: [],
       pushes: [],
       hasMetSnapshot: false
     }
     this.socket = new SimSocket({
-      ...parts,
+      ...deps,
       received: (text) => this.#received(text),
       closed: (how) => this.#closed(how)
     })
@@ -73,39 +73,39 @@ export class RedisClient {
   }
 
   start(): void {
-    const { dice, world: { nowMicros, scenario } } = this.#parts
+    const { rng, world: { nowMicros, scenario } } = this.#deps
     this.#send(RedisRequests.greeting(this.transcript.habits))
-    this.#work(dice.oneOf(GAPS_MICROS), dice.chance(500) ? 0 : UNANSWERED_LIMIT)
-    const lifeMicros = dice.exponential(dice.oneOf(LIVES_MICROS))
+    this.#work(rng.oneOf(GAPS_MICROS), rng.chance(500) ? 0 : UNANSWERED_LIMIT)
+    const lifeMicros = rng.exponential(rng.oneOf(LIVES_MICROS))
     this.#after(Math.min(lifeMicros, scenario.safetyMicros - nowMicros), () => {
       if (this.#state !== "Sending") return
       this.#state = "Reading"
-      if (dice.chance(600)) return this.socket.client.end()
+      if (rng.chance(600)) return this.socket.client.end()
       this.socket.client.reset()
       this.#leave()
     })
   }
 
   #after(micros: number, run: () => void): void {
-    this.#parts.world.timeline.after(micros, NO_NODE, "Redis client", run)
+    this.#deps.world.timeline.after(micros, NO_NODE, "Redis client", run)
   }
 
   #now(): Moment {
-    const { known, nowMicros } = this.#parts.world
-    return { micros: nowMicros, committed: known.index, leader: this.#parts.leaderTime() }
+    const { known, nowMicros } = this.#deps.world
+    return { micros: nowMicros, committed: known.index, leader: this.#deps.leaderTime() }
   }
 
   #work(gapMicros: number, unansweredLimit: number): void {
-    const { dice, nextTag, world } = this.#parts
+    const { rng, nextTag, world } = this.#deps
     const { calls, habits } = this.transcript
-    this.#after(dice.exponential(gapMicros), () => {
+    this.#after(rng.exponential(gapMicros), () => {
       if (this.#state !== "Sending") return
       const nowMillis = EPOCH_MILLIS + Math.floor(world.nowMicros / 1_000)
-      const draw = () => RedisRequests.draw({ dice, habits, nowMillis, tag: nextTag() })
+      const draw = () => RedisRequests.draw({ rng, habits, nowMillis, tag: nextTag() })
       if (calls.length - this.#answered <= unansweredLimit) {
-        this.#send(Array.from({ length: dice.oneOf(PIPELINE_LENGTHS) }, draw).flat())
-        if (world.scenario.disk.bytesPerSecond !== undefined && dice.chance(BULK_PER_MILLE)) {
-          this.#send(RedisRequests.bulkLoad(dice, nextTag))
+        this.#send(Array.from({ length: rng.oneOf(PIPELINE_LENGTHS) }, draw).flat())
+        if (world.scenario.disk.bytesPerSecond !== undefined && rng.chance(BULK_PER_MILLE)) {
+          this.#send(RedisRequests.bulkLoad(rng, nextTag))
         }
       }
       this.#work(gapMicros, unansweredLimit)
@@ -119,7 +119,7 @@ export class RedisClient {
   }
 
   #received(text: string): void {
-    this.#parts.world.recorder.mixValue(text)
+    this.#deps.world.recorder.mixValue(text)
     if (this.#state === "Gone") return
     this.#unparsed += text
     for (let next; (next = Replies.parse(this.#unparsed, 0)) !== undefined;) {
@@ -133,7 +133,7 @@ export class RedisClient {
     const { calls, name, pushes } = transcript
     if (isPush && reply![0] !== "subscribe") return void pushes.push(reply)
     const call = calls[this.#answered++]
-    const { world } = this.#parts
+    const { world } = this.#deps
     if (call === undefined) {
       return world.violate("answered-once", `${name} gets ${Replies.show(reply)} for no request`)
     }
@@ -143,7 +143,7 @@ export class RedisClient {
   }
 
   #closed(how: Ending): void {
-    this.#parts.world.recorder.mixValue(how)
+    this.#deps.world.recorder.mixValue(how)
     if (this.#state === "Gone") return
     if (this.#state === "Sending") this.socket.client.end()
     this.transcript.ending = how
@@ -152,6 +152,6 @@ export class RedisClient {
 
   #leave(): void {
     this.#state = "Gone"
-    this.#parts.left()
+    this.#deps.left()
   }
 }

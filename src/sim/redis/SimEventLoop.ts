@@ -4,7 +4,7 @@
  */
 import type { EventLoop } from "../../service/EventLoop.ts"
 import type { Host } from "../cluster/Host.ts"
-import type { Dice } from "../engine/Dice.ts"
+import type { Rng } from "../engine/Rng.ts"
 import type { World } from "../engine/World.ts"
 
 /** The share of the clock's readings at which it leaps, in a fast, a usual and a slow process. */
@@ -17,20 +17,20 @@ const LONGEST_LEAP_MILLIS = 10
 const ITERATION_MICROS = [50, 5_000] as const
 
 /** For the process that runs on `host` now. */
-export const make = ({ timeline }: World, host: Host, dice: Dice): EventLoop["Service"] => {
+export const make = ({ timeline }: World, host: Host, rng: Rng): EventLoop["Service"] => {
   const { clock: { service: clock }, number } = host
   const { scheduler } = host.process!
-  const leaps = dice.oneOf(LEAPS_PER_MILLE)
-  const iterationMicros = dice.oneOf(ITERATION_MICROS)
+  const leaps = rng.oneOf(LEAPS_PER_MILLE)
+  const iterationMicros = rng.oneOf(ITERATION_MICROS)
   let leapedMillis = 0
   const soon = (work: () => void): void => scheduler.scheduleTask(work)
   const after = (micros: number, work: () => void) =>
     timeline.after(micros, number, "event loop of the server", () => soon(work))
-  const later = (work: () => void): void => void after(dice.between(1, iterationMicros), work)
+  const later = (work: () => void): void => void after(rng.between(1, iterationMicros), work)
   return {
     nowMillis: clock.currentTimeMillisUnsafe,
     monotonicMillis: () => {
-      if (dice.chance(leaps)) leapedMillis += dice.between(1, LONGEST_LEAP_MILLIS)
+      if (rng.chance(leaps)) leapedMillis += rng.between(1, LONGEST_LEAP_MILLIS)
       return Number(clock.monotonicTimeNanosUnsafe()) / 1e6 + leapedMillis
     },
     soon,

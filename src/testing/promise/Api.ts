@@ -129,7 +129,7 @@ export interface Cluster {
 export interface Internals {
   readonly "~raftcache/internals": {
     /** Returns a function that makes the rest of the running code part of the calling process. */
-    readonly entrance: () => () => void
+    readonly entryPoint: () => () => void
     /** Runs a program in this very process. Resolves when it or the process has ended. */
     readonly within: (process: Process, program: Program<unknown>) => Promise<unknown>
     /** The `Layer` of the cache or state machine on the caller's node. It does not wait. */

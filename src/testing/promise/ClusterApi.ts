@@ -16,7 +16,7 @@ type End<A> = (outcome: Outcome<A>) => void
 
 const callerIn = (run: Run): SimProcess => {
   const caller = Turns.current()
-  if (caller?.parts !== run.parts) {
+  if (caller?.deps !== run.deps) {
     throw new Error("this cluster can be used only within its own run, and not within cluster.real")
   }
   caller.checkTurn()
@@ -76,7 +76,7 @@ const faultsOf = (
   run: Run
 ): Pick<Cluster, "crash" | "disconnect" | "heal" | "partition" | "pause" | "restart" | "stop"> => {
   /** The faults of nodes tell the history themselves. */
-  const strike = (machine: SimMachine, what: string, work: () => void): Promise<void> =>
+  const inject = (machine: SimMachine, what: string, work: () => void): Promise<void> =>
     act(run, () => {
       if (machine.node === undefined) run.history.addFault(`${machine.name} ${what}`, machine.name)
       work()
@@ -84,7 +84,7 @@ const faultsOf = (
   const stop = async (name: string): Promise<void> => {
     const machine = known(run, name)
     machine.isKeptDown = true
-    await strike(machine, "is asked to stop", () => machine.stop())
+    await inject(machine, "is asked to stop", () => machine.stop())
     await until(run, `${name} to stop`, () => machine.isDown || undefined)
   }
   return {
@@ -92,18 +92,18 @@ const faultsOf = (
     crash: async (name) => {
       const machine = known(run, name)
       machine.isKeptDown = true
-      await strike(machine, "crashes", () => machine.crash())
+      await inject(machine, "crashes", () => machine.crash())
     },
     restart: async (name) => {
       const machine = known(run, name)
       if (!machine.isDown) await stop(name)
       machine.isKeptDown = false
-      await strike(machine, "starts again", () => machine.isDown && machine.start())
+      await inject(machine, "starts again", () => machine.isDown && machine.start())
       await until(run, `${name} to run`, () => machine.running)
     },
     pause: async (name, time) => {
       const [machine, millis] = [known(run, name), millisOf(time)]
-      await strike(machine, `is paused for ${millis} ms`, () => machine.pause(1_000 * millis))
+      await inject(machine, `is paused for ${millis} ms`, () => machine.pause(1_000 * millis))
     },
     partition: async (...names) => {
       const side = names.map((name) => known(run, name))
@@ -165,7 +165,7 @@ export const make = (run: Run): Cluster & Internals => {
     real: (work) => call(run, "real work", (caller, end) => run.real(caller, work, end)),
     digest: () => core.world.recorder.hash,
     "~raftcache/internals": {
-      entrance: () => Turns.enter.bind(undefined, callerIn(run)),
+      entryPoint: () => Turns.enter.bind(undefined, callerIn(run)),
       within: (handle, program) =>
         wait(run, `the end of a program on ${handle.name}`, (end) => {
           const { process } = known(run, handle.name)

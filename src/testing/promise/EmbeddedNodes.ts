@@ -34,7 +34,7 @@ const whileOpen = (
 ): Node["Service"] => {
   const isRefused = (answer: (refusal: Refused) => void): boolean => {
     process.checkClient()
-    if (isOpen()) process.parts.requested(process)
+    if (isOpen()) process.deps.requested(process)
     else process.post(() => answer({ _tag: "Refused", reason: "Stopping" }))
     return !isOpen()
   }

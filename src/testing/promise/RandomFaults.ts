@@ -1,12 +1,13 @@
 /**
  * The faults of a seed, beside those of single nodes (testing/SeededFaults.ts). One process at a
- * time crashes, restarts or pauses, by the clock or at a request (Strikes.ts). Only launched
+ * time crashes, restarts or pauses, by the clock or at a request (TargetedFaults.ts). Only launched
  * programs come back after a crash, so other processes only lose their connections.
  *
- * Each fault has a name, and dice of its own. So leaving one out moves the others little.
+ * Each fault has a name, and a random generator of its own. So leaving one out moves the others
+ * little.
  */
 import type { Fault } from "../../api/Faults.ts"
-import * as Dice from "../../sim/engine/Dice.ts"
+import * as Rng from "../../sim/engine/Rng.ts"
 import { NO_NODE } from "../../sim/engine/Timeline.ts"
 import type { Run } from "./Run.ts"
 import type { SimMachine } from "./SimMachine.ts"
@@ -52,8 +53,8 @@ export class RandomFaults {
     if (!this.areOn) return
     core.faults.startSeeded(settings.faults, (name) => this.allows(name))
     this.#byClock(1)
-    const dice = this.diceOf("o")
-    this.#after(dice.exponential(OUTAGE_GAP_MICROS), () => this.#outage("o", dice))
+    const rng = this.rngOf("o")
+    this.#after(rng.exponential(OUTAGE_GAP_MICROS), () => this.#outage("o", rng))
   }
 
   /** Ends the current faults. No further ones follow. */
@@ -66,8 +67,8 @@ export class RandomFaults {
     return this.areOn && this.#run.settings.faults.includes(kind)
   }
 
-  diceOf(name: string): Dice.Dice {
-    return Dice.make(this.#run.core.world.scenario.seed, `fault ${name}`)
+  rngOf(name: string): Rng.Rng {
+    return Rng.make(this.#run.core.world.scenario.seed, `fault ${name}`)
   }
 
   /** Each fault asks before it happens. A reduced run has only some of them. */
@@ -75,13 +76,13 @@ export class RandomFaults {
     return (this.#run.settings.only?.includes(name) ?? true) && this.struck.push(name) > 0
   }
 
-  atRequest(name: string, dice: Dice.Dice, process: SimProcess): void {
+  atRequest(name: string, rng: Rng.Rng, process: SimProcess): void {
     const machine = this.#run.machineOf(process.name)
-    const [kind] = process.isAlive && this.#choose(dice, AT_REQUEST, [machine]) || []
-    if (kind === "node") this.#run.core.faults.seeded?.strike(name, dice, machine.node?.number)
-    else if (kind === "outage") this.#outage(name, dice)
+    const [kind] = process.isAlive && this.#choose(rng, AT_REQUEST, [machine]) || []
+    if (kind === "node") this.#run.core.faults.seeded?.inject(name, rng, machine.node?.number)
+    else if (kind === "outage") this.#outage(name, rng)
     else if (kind !== undefined && this.allows(name)) {
-      this.#begin([kind, machine], dice.exponential(DURATION_MICROS), " after a request")
+      this.#begin([kind, machine], rng.exponential(DURATION_MICROS), " after a request")
     }
   }
 
@@ -90,26 +91,26 @@ export class RandomFaults {
   }
 
   #byClock(count: number, fromMicros = 0): void {
-    const dice = this.diceOf(`p${count}`)
-    this.#after(fromMicros + dice.exponential(GAP_MICROS), () => {
+    const rng = this.rngOf(`p${count}`)
+    this.#after(fromMicros + rng.exponential(GAP_MICROS), () => {
       if (!this.areOn) return
-      const micros = dice.exponential(DURATION_MICROS)
-      const chosen = this.#choose(dice, BY_CLOCK, this.#run.machines)
+      const micros = rng.exponential(DURATION_MICROS)
+      const chosen = this.#choose(rng, BY_CLOCK, this.#run.machines)
       if (chosen !== undefined && this.allows(`p${count}`)) this.#begin(chosen, micros, "")
       this.#byClock(count + 1, chosen === undefined || chosen[0] === "disconnect" ? 0 : micros)
     })
   }
 
-  #choose(dice: Dice.Dice, weights: Weights, machines: ReadonlyArray<SimMachine>) {
+  #choose(rng: Rng.Rng, weights: Weights, machines: ReadonlyArray<SimMachine>) {
     const choices = (Object.keys(weights) as Array<keyof Weights>).flatMap((kind) =>
       machines.filter((machine) => this.#fits(kind, machine))
         .flatMap((machine) => Array.from({ length: weights[kind]! }, (): Choice => [kind, machine]))
     )
-    return choices[dice.below(choices.length || 1)]
+    return choices[rng.below(choices.length || 1)]
   }
 
   #fits(kind: keyof Weights, machine: SimMachine): boolean {
-    if (kind === "node") return this.#run.core.faults.seeded?.mayStrike === true
+    if (kind === "node") return this.#run.core.faults.seeded?.mayInject === true
     if (!this.has(kind) || machine.running === undefined || machine.isPaused) return false
     if (kind === "outage") return !this.#hasHadOutage
     if (this.#undo.has("process")) return false
@@ -138,11 +139,11 @@ export class RandomFaults {
     this.#lasts("process", micros, () => core.when(hasEnded, () => this.#run.revive(machine)))
   }
 
-  #outage(name: string, dice: Dice.Dice): void {
+  #outage(name: string, rng: Rng.Rng): void {
     if (!this.has("outage") || this.#hasHadOutage || !this.allows(name)) return
     this.#hasHadOutage = true
     this.#run.history.addFault("an outage of all nodes begins")
-    this.#lasts("outage", 1e6 * dice.oneOf(OUTAGE_SECONDS), this.#run.core.faults.outage())
+    this.#lasts("outage", 1e6 * rng.oneOf(OUTAGE_SECONDS), this.#run.core.faults.outage())
   }
 
   #lasts(what: "process" | "outage", micros: number, end: () => void): void {

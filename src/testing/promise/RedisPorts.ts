@@ -15,7 +15,7 @@ import { alone, Endpoints } from "../../service/Endpoints.ts"
 import { EventLoop } from "../../service/EventLoop.ts"
 import { Listener } from "../../service/Socket.ts"
 import type { Host } from "../../sim/cluster/Host.ts"
-import * as Dice from "../../sim/engine/Dice.ts"
+import * as Rng from "../../sim/engine/Rng.ts"
 import { NO_NODE } from "../../sim/engine/Timeline.ts"
 import { OPTIONS } from "../../sim/redis/RedisClients.ts"
 import * as SimEventLoop from "../../sim/redis/SimEventLoop.ts"
@@ -54,7 +54,7 @@ export class RedisPorts {
   readonly #core: ClusterCore
   readonly #history: History
   readonly #firstPort: number
-  readonly #dice: Dice.Dice
+  readonly #rng: Rng.Rng
   readonly #ports = new Map<Host, Port>()
   readonly #connections = new Set<Connection>()
   /** Each tells a client that its node has ended. */
@@ -64,7 +64,7 @@ export class RedisPorts {
     this.#core = core
     this.#history = history
     this.#firstPort = firstPort
-    this.#dice = Dice.make(core.world.scenario.seed, "Redis ports")
+    this.#rng = Rng.make(core.world.scenario.seed, "Redis ports")
     core.faults.healers.push(() => this.#silent.forEach((reset) => reset()))
   }
 
@@ -85,7 +85,7 @@ export class RedisPorts {
     const host = this.#core.hosts[number]!
     const port = { listener: new SimListener(), own: new Map(), others: new ClusterSubscriptions() }
     const endpoints = this.#endpointsOf(host, port)
-    const loop = SimEventLoop.make(this.#core.world, host, this.#dice)
+    const loop = SimEventLoop.make(this.#core.world, host, this.#rng)
     const services = Monitor.simulated(node, store).pipe(
       Context.add(Endpoints, endpoints),
       Context.add(EventLoop, loop),
@@ -95,7 +95,7 @@ export class RedisPorts {
       ...OPTIONS,
       announce: endpoints.of(host.id)!,
       users: { ...OPTIONS.users, verify: (_name, _password, done) => loop.soon(() => done(true)) },
-      draw: () => this.#dice.below(2 ** 32)
+      draw: () => this.#rng.below(2 ** 32)
     }
     return Effect.map(Effect.orDie(Effect.provide(Serving.make(options), services)), () => {
       for (const [{ id }, { own }] of this.#ports) port.others.received(id, own.values())
@@ -131,8 +131,8 @@ export class RedisPorts {
     for (const { others } of this.#ports.values()) others.forget(host.id)
     for (const { host: at, socket } of this.#connections) {
       if (at !== host) continue
-      const isSilent = this.#dice.chance(SILENT_PER_MILLE)
-      const micros = isSilent ? this.#dice.exponential(SILENCE_MICROS) : 0
+      const isSilent = this.#rng.chance(SILENT_PER_MILLE)
+      const micros = isSilent ? this.#rng.exponential(SILENCE_MICROS) : 0
       const reset = (): void => void (this.#silent.delete(reset) && socket.destroy())
       this.#silent.add(reset)
       this.#core.world.timeline.after(micros, NO_NODE, "reset", reset)
@@ -161,7 +161,7 @@ export class RedisPorts {
     const { hosts } = this.#core
     const running = hosts.filter((host) => host.status === "Running" && this.#ports.has(host))
     const host = port === this.#firstPort
-      ? running[this.#dice.below(running.length || 1)]
+      ? running[this.#rng.below(running.length || 1)]
       : running.find(({ number }) => this.portOf(number) === port)
     if (host !== undefined) return this.#connect(process, host, handlers)
     process.post(() => handlers.failed("connect", "ECONNREFUSED"), this.#delayMicros())
@@ -175,7 +175,7 @@ export class RedisPorts {
     const socket = new SimSocket({
       world,
       // The length of a reply must not change the run: INFO grows from version to version.
-      dice: undefined,
+      rng: undefined,
       scheduler: host.process!.scheduler,
       delayMicros: () => this.#delayMicros(),
       isOpen: () => faults.canReach(process.host, host.number),

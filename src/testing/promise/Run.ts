@@ -18,10 +18,10 @@ import * as Seam from "./Seam.ts"
 import { Servers } from "./Servers.ts"
 import type { Settings } from "./Settings.ts"
 import { SimMachine } from "./SimMachine.ts"
-import type { Outcome, Parts, SimProcess } from "./SimProcess.ts"
+import type { Dependencies, Outcome, SimProcess } from "./SimProcess.ts"
 import { outcomeOf, TEST } from "./SimProcess.ts"
-import { Strikes } from "./Strikes.ts"
 import { Supervisor } from "./Supervisor.ts"
+import { TargetedFaults } from "./TargetedFaults.ts"
 import * as Turns from "./Turns.ts"
 
 /** Interval at which a run looks whether it is stuck. */
@@ -40,11 +40,11 @@ export class Run {
   readonly embedded: EmbeddedNodes
   /** All machines of the run. The machines of the nodes come first. */
   readonly machines: Array<SimMachine> = []
-  readonly parts: Parts
+  readonly deps: Dependencies
   readonly servers: Servers
   readonly faults = new RandomFaults(this)
   readonly supervisor = new Supervisor(this)
-  readonly strikes: Strikes
+  readonly targetedFaults: TargetedFaults
   /** The services that kept exiting when the run ended. */
   problems: ReadonlyArray<string> = []
   /** The calls of `real` for which time stands still. Each gets `resume` when it has ended. */
@@ -56,7 +56,7 @@ export class Run {
   #lookMicros = 0
   #busyMicros = 0
 
-  constructor(settings: Settings, seed: number, warn: Parts["warn"]) {
+  constructor(settings: Settings, seed: number, warn: Dependencies["warn"]) {
     this.settings = settings
     this.core = new ClusterCore({ ...settings, seed, record: undefined }, (number) => ({
       program: (node, { store }) =>
@@ -76,15 +76,15 @@ export class Run {
     this.ports = new RedisPorts(this.core, this.history, settings.port)
     this.embedded = new EmbeddedNodes(this.core, this.history)
     this.servers = new Servers(this)
-    this.strikes = new Strikes(this, this.faults)
-    this.parts = {
+    this.targetedFaults = new TargetedFaults(this, this.faults)
+    this.deps = {
       world,
       fail: (error, how = "the test fails") => this.#end({ error }, how),
       isOver: () => this.#isOver,
       seamOf: (process) => Seam.make(this, process),
       servers: this.servers,
       files: new FileQueue(),
-      requested: (process) => this.strikes.requested(process),
+      requested: (process) => this.targetedFaults.requested(process),
       real: (...given) => this.real(...given),
       exited: (...given) => this.supervisor.exited(...given),
       faultOf: (process) => this.#faultOf(process),
@@ -107,7 +107,7 @@ export class Run {
     const { clocks, nodes } = this.core.world.scenario
     const number = this.machines.length
     const clock = (name === TEST ? undefined : clocks[number % nodes]) ?? EXACT_CLOCK
-    const machine = new SimMachine(number, name, clock, this.core, this.parts)
+    const machine = new SimMachine(number, name, clock, this.core, this.deps)
     this.machines.push(machine)
     return machine
   }
@@ -124,7 +124,7 @@ export class Run {
         }
         this.#isOver = true
         // No write of this run may reach a file during the next run.
-        resolve(this.parts.files.drain().then(restore).then(() => this.#outcome as Outcome<A>))
+        resolve(this.deps.files.drain().then(restore).then(() => this.#outcome as Outcome<A>))
       }
       Turns.inRealWorld(() =>
         this.machineOf(TEST).process!.start(
@@ -206,7 +206,7 @@ export class Run {
           if (this.#step()) break
         }
       } catch (error) {
-        this.parts.fail(error, "a callback throws an uncaught exception")
+        this.deps.fail(error, "a callback throws an uncaught exception")
       }
       if (this.#outcome === undefined) this.#arm()
     })
@@ -233,7 +233,7 @@ export class Run {
   }
 
   #failWith(error: Error): true {
-    this.parts.fail(error)
+    this.deps.fail(error)
     return true
   }
 

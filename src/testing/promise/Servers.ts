@@ -5,14 +5,14 @@
  */
 import { AsyncResource } from "node:async_hooks"
 import { Pipe, RETRANSMIT_MICROS } from "../../sim/clients/Pipe.ts"
-import * as Dice from "../../sim/engine/Dice.ts"
+import * as Rng from "../../sim/engine/Rng.ts"
 import { NO_NODE } from "../../sim/engine/Timeline.ts"
 import { currentLine } from "../RealWaits.ts"
 import type { Run } from "./Run.ts"
 import type { SimProcess } from "./SimProcess.ts"
 import type { Open, Wire, WireHandlers } from "./Wire.ts"
 import { NO_WIRE } from "./Wire.ts"
-import type { Parts } from "./WireEnd.ts"
+import type { Dependencies } from "./WireEnd.ts"
 import { WireEnd } from "./WireEnd.ts"
 
 /** The ports that a system hands out. */
@@ -33,8 +33,8 @@ export interface Destination {
 
 export class Servers {
   readonly #run: Run
-  readonly #dice: Dice.Dice
-  readonly #parts: Parts
+  readonly #rng: Rng.Rng
+  readonly #deps: Dependencies
   readonly #listeners = new Set<Listener>()
   /** By port: what has been refused there, or undefined once anything has listened. */
   readonly #missing = new Map<number, string | undefined>()
@@ -42,13 +42,13 @@ export class Servers {
 
   constructor(run: Run) {
     const { core, history } = this.#run = run
-    const dice = this.#dice = Dice.make(core.world.scenario.seed, "servers")
+    const rng = this.#rng = Rng.make(core.world.scenario.seed, "servers")
     const delayMicros = (): number => {
       const { delay, dropPerMille } = core.network.conditions
-      const lostMicros = dice.chance(dropPerMille) ? RETRANSMIT_MICROS : 0
-      return delay.leastMicros + dice.exponential(delay.meanMicros) + lostMicros
+      const lostMicros = rng.chance(dropPerMille) ? RETRANSMIT_MICROS : 0
+      return delay.leastMicros + rng.exponential(delay.meanMicros) + lostMicros
     }
-    this.#parts = { core, history, delayMicros, ends: new Set() }
+    this.#deps = { core, history, delayMicros, ends: new Set() }
   }
 
   /** Tells of the first connection to a port on which nothing has ever listened. */
@@ -85,17 +85,17 @@ export class Servers {
 
   /** The connections of `process` to other processes. */
   connectionsOf(process: SimProcess | undefined): ReadonlyArray<WireEnd> {
-    return [...this.#parts.ends].filter((end) =>
+    return [...this.#deps.ends].filter((end) =>
       end.process === process && end.other.process !== process
     )
   }
 
   dial(client: SimProcess, to: Destination, handlers: WireHandlers): Wire {
-    const { core: { faults, world }, history, machines, ports, strikes } = this.#run
+    const { core: { faults, world }, history, machines, ports, targetedFaults } = this.#run
     const { from, host, port } = to
     if (!client.isAlive) return NO_WIRE
     if (ports.has(port)) {
-      return strikes.onWire(client, handlers, (it) => ports.dial(client, port, it))
+      return targetedFaults.onWire(client, handlers, (it) => ports.dial(client, port, it))
     }
     const named = machines.find(({ name }) => name.toLowerCase() === host.toLowerCase())
     const listener = this.#listenerFor(client, named?.name, port)
@@ -105,12 +105,12 @@ export class Servers {
       const isNear = (): boolean => faults.areNear(client.host, (named ?? client).host)
       const refuse = () => client.post(() => handlers.failed("connect", "ECONNREFUSED"))
       new Pipe(world.timeline, isNear, () => undefined, Infinity).send(
-        this.#parts.delayMicros(),
+        this.#deps.delayMicros(),
         refuse
       )
       return NO_WIRE
     }
-    const own = new WireEnd(this.#parts, client, listener.process)
+    const own = new WireEnd(this.#deps, client, listener.process)
     const { other } = own
     const opening = (end: WireEnd): Open => (it) => Object.assign(end, { handlers: it })
     own.send(() => {
@@ -120,13 +120,13 @@ export class Servers {
         else other.close(true)
       })
     })
-    return strikes.onWire(client, handlers, opening(own), listener.process)
+    return targetedFaults.onWire(client, handlers, opening(own), listener.process)
   }
 
   #listenerFor(client: SimProcess, named: string | undefined, port: number): Listener | undefined {
     const all = [...this.#listeners].filter((each) => each.port === port)
     const own = all.find(({ process }) => process.name === (named ?? client.name))
-    return named === undefined ? own ?? all[this.#dice.below(all.length || 1)] : own
+    return named === undefined ? own ?? all[this.#rng.below(all.length || 1)] : own
   }
 }
 

@@ -11,7 +11,7 @@ import { NO_NODE } from "../../sim/engine/Timeline.ts"
 import type { ClockConditions } from "../../sim/faults/Scenario.ts"
 import type { ClusterCore } from "../ClusterCore.ts"
 import type { Program } from "./Api.ts"
-import type { Parts } from "./SimProcess.ts"
+import type { Dependencies } from "./SimProcess.ts"
 import { SimProcess } from "./SimProcess.ts"
 
 /** How long a process that the test stops may take to end, as in Kubernetes. */
@@ -32,7 +32,7 @@ export class SimMachine {
   /** Whether the node stops, or has stopped, without the application. */
   isNodeClosed = false
   readonly #core: ClusterCore
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #launched: Array<Program<unknown>> = []
   #process: SimProcess | undefined
   #starts = 0
@@ -44,14 +44,14 @@ export class SimMachine {
     name: string,
     clock: ClockConditions,
     core: ClusterCore,
-    parts: Parts
+    deps: Dependencies
   ) {
     const hooks = { started: () => this.#started(), ended: () => this.#ended() }
     this.name = name
     this.host = new ClientHost(number, core.world, clock, hooks, name)
     this.node = core.hosts[number]
     this.#core = core
-    this.#parts = parts
+    this.#deps = deps
     if (this.node === undefined) this.host.start()
   }
 
@@ -154,12 +154,12 @@ export class SimMachine {
       // A program may end by throwing the reason of `stopping`, as aborted calls do.
       const { aborted, reason } = process.stopping.signal
       if (aborted && [outcome.error, Object(outcome.error).cause].includes(reason)) return
-      this.#parts.fail(outcome.error, `the program that was launched on ${this.name} fails`)
+      this.#deps.fail(outcome.error, `the program that was launched on ${this.name} fails`)
     })
   }
 
   #started(): void {
-    const process = this.#process = new SimProcess(this.host, ++this.#starts, this.#parts)
+    const process = this.#process = new SimProcess(this.host, ++this.#starts, this.#deps)
     for (const program of this.#launched) this.#launch(process, program)
   }
 

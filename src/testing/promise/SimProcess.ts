@@ -9,7 +9,7 @@ import { AsyncResource } from "node:async_hooks"
 import { EventEmitter, setMaxListeners } from "node:events"
 import type * as Simulated from "../../cache/Simulated.ts"
 import type { ClientHost } from "../../sim/clients/ClientHost.ts"
-import * as Dice from "../../sim/engine/Dice.ts"
+import * as Rng from "../../sim/engine/Rng.ts"
 import type { SimScheduler } from "../../sim/engine/SimScheduler.ts"
 import { NO_NODE, Timeline } from "../../sim/engine/Timeline.ts"
 import type { World } from "../../sim/engine/World.ts"
@@ -30,7 +30,7 @@ export const outcomeOf = <A>(work: () => A | PromiseLike<A>): Promise<Outcome<A>
 export type Cancel = () => void
 
 /** What a process needs of its run. */
-export interface Parts {
+export interface Dependencies {
   readonly world: World
   /** Fails the test. `how` is the last line of its events. */
   readonly fail: (error: unknown, how?: string) => void
@@ -80,7 +80,7 @@ const IN_ORDER = { granularityMicros: 1, windowMicros: -1 }
 export class SimProcess {
   readonly name: string
   readonly host: ClientHost
-  readonly parts: Parts
+  readonly deps: Dependencies
   readonly surroundings: Globals.Surroundings
   /** What its programs get. */
   readonly handle: Process
@@ -118,21 +118,21 @@ export class SimProcess {
   #timers = 0
 
   /** `number` counts the processes of the machine. */
-  constructor(host: ClientHost, number: number, parts: Parts) {
-    const { chooser, scenario: { seed } } = parts.world
-    const dice = Dice.make(seed, `process ${number} of ${host.id}`)
+  constructor(host: ClientHost, number: number, deps: Dependencies) {
+    const { chooser, scenario: { seed } } = deps.world
+    const rng = Rng.make(seed, `process ${number} of ${host.id}`)
     this.name = host.id
     this.host = host
-    this.parts = parts
-    this.surroundings = { clock: host.clock.service, chance: Globals.chance(dice.below(2 ** 31)) }
+    this.deps = deps
+    this.surroundings = { clock: host.clock.service, chance: Globals.chance(rng.below(2 ** 31)) }
     // All programs of the process share the signal.
     setMaxListeners(0, this.stopping.signal)
     this.handle = { name: host.id, stopping: this.stopping.signal }
     this.#scheduler = host.process!.scheduler
-    this.#phaseMicros = dice.below(TICK_MICROS)
+    this.#phaseMicros = rng.below(TICK_MICROS)
     this.#queue = new Timeline(IN_ORDER, chooser)
-    this.pid = dice.between(2, 2 ** 22)
-    this.startedMicros = parts.world.nowMicros
+    this.pid = rng.between(2, 2 ** 22)
+    this.startedMicros = deps.world.nowMicros
     const { clock } = this.surroundings
     this.originMillis = clock.currentTimeMillisUnsafe() -
       Number(clock.currentTimeNanosUnsafe() / 1_000_000n)
@@ -192,7 +192,7 @@ export class SimProcess {
       release()
       context.runInAsyncScope(Turns.inProcess, undefined, this, work)
     }
-    const timer = this.#queue.at(this.parts.world.nowMicros + micros, NO_NODE, "callback", run)
+    const timer = this.#queue.at(this.deps.world.nowMicros + micros, NO_NODE, "callback", run)
     return () => {
       release()
       timer.isCancelled = true
@@ -211,7 +211,7 @@ export class SimProcess {
     isBackground = false,
     hasRef = () => !isBackground
   ): Cancel {
-    const { nowMicros } = this.parts.world
+    const { nowMicros } = this.deps.world
     const due = nowMicros + Math.max(0, millis) * 1e9 / (1e6 + this.host.clock.drift) + 1
     const ticks = Math.ceil((due - this.#phaseMicros) / TICK_MICROS)
     let counted = isBackground || millis >= NEVER_MILLIS ? 0 : 1
@@ -247,7 +247,7 @@ export class SimProcess {
   /** Runs `work` in the real world, while simulated time stands still. */
   real<A>(work: () => A | PromiseLike<A>): Promise<A> {
     return new Promise((resolve, reject) =>
-      this.parts.real(this, work, (it) => "value" in it ? resolve(it.value) : reject(it.error))
+      this.deps.real(this, work, (it) => "value" in it ? resolve(it.value) : reject(it.error))
     )
   }
 
@@ -263,8 +263,8 @@ export class SimProcess {
   end(how: number | string): never {
     const error = new Error(`${this.name} has exited with ${how}, ${currentLine()}`)
     this.isLeaving = true
-    if (this.isTest) this.parts.fail(error)
-    else if (this.isAlive) this.parts.exited(this, how)
+    if (this.isTest) this.deps.fail(error)
+    else if (this.isAlive) this.deps.exited(this, how)
     throw error
   }
 
@@ -274,19 +274,19 @@ export class SimProcess {
     const how = `${this.name} has ${ESCAPED[event]}`
     const handled = [event, "uncaughtException"].find((each) => this.events.listenerCount(each) > 0)
     if (handled === undefined || this.isTest || isAssertion(error)) {
-      return this.parts.fail(error, how)
+      return this.deps.fail(error, how)
     }
-    this.parts.history.add(`${how}: ${Object(error).message}`)
+    this.deps.history.add(`${how}: ${Object(error).message}`)
     try {
       this.events.emit(handled, error, handled === event ? origin : event)
     } catch (thrown) {
-      if (this.isAlive) this.parts.fail(thrown, how)
+      if (this.isAlive) this.deps.fail(thrown, how)
     }
   }
 
   /** Adds to `resources`, or calls `free` at once if the process has ended. */
   adopt(free: () => void): Cancel {
-    if (this.isAlive && !this.parts.isOver()) this.resources.add(free)
+    if (this.isAlive && !this.deps.isOver()) this.resources.add(free)
     else free()
     return () => void this.resources.delete(free)
   }
@@ -301,7 +301,7 @@ export class SimProcess {
       `${this.name} waits for ${what}, which is not simulated, ${line}. Give the program a ` +
         "version for tests, or make the call within cluster.real(() => ...)"
     )
-    if (this.isAlive) this.parts.fail(error)
+    if (this.isAlive) this.deps.fail(error)
     return error
   }
 
@@ -322,13 +322,13 @@ export class SimProcess {
     const user = Turns.current()
     user?.checkTurn()
     if (user === undefined || user === this) return this.isAlive
-    if (user.parts === this.parts && (user.name !== this.name || this.isAlive)) {
+    if (user.deps === this.deps && (user.name !== this.name || this.isAlive)) {
       if (Turns.isIn(user)) this.#lendTo(user)
       return this.isAlive
     }
     if (this.isAlive || !user.isAlive) return this.isAlive
-    const origin = user.parts !== this.parts ? "an earlier run" : "its earlier process"
-    user.parts.fail(
+    const origin = user.deps !== this.deps ? "an earlier run" : "its earlier process"
+    user.deps.fail(
       new Error(
         `${user.name} uses a client of ${origin}, ${currentLine()}. The state of a module ` +
           `survives, but its connections do not. ${OWN_CLIENTS}`
@@ -339,15 +339,15 @@ export class SimProcess {
 
   /** The faults of a process do not reach the client of another. */
   #lendTo(user: SimProcess): void {
-    const fault = this.isAlive ? this.parts.faultOf(user) : undefined
+    const fault = this.isAlive ? this.deps.faultOf(user) : undefined
     if (fault === undefined && this.#borrowers.has(user)) return
     this.#borrowers.add(user)
     const use = `${user.name} uses a client of ${this.name}, ${currentLine()}`
     if (fault === undefined) {
-      this.parts.warn(
+      this.deps.warn(
         `${use}. Faults that are injected into the calling ` +
           `process do not affect that client. ${OWN_CLIENTS}`
       )
-    } else this.parts.fail(new Error(`${use}, although it ${fault}. ${OWN_CLIENTS}`))
+    } else this.deps.fail(new Error(`${use}, although it ${fault}. ${OWN_CLIENTS}`))
   }
 }

@@ -122,7 +122,7 @@ const reduced = async <A>(
   ])
 }
 
-/** `simulate` of Helpers.ts, with a state machine of either entrance in place of that option. */
+/** `simulate` of Helpers.ts, with a state machine of either entry point in place of that option. */
 export const simulateMachine = async <A>(
   options: Options,
   machine: Settings.Machine | undefined,

@@ -65,11 +65,11 @@ export class Supervisor {
   }
 
   exited(process: SimProcess, how: number | string): void {
-    const [{ core: { world }, history, parts }, { name }] = [this.#run, process]
+    const [{ core: { world }, history, deps }, { name }] = [this.#run, process]
     const machine = this.#run.machineOf(name)
     const { isStopping } = machine
     if (how !== 0 && !history.hasFaults) {
-      parts.warn(`${name} has exited with ${how}, before any fault, and is started again`)
+      deps.warn(`${name} has exited with ${how}, before any fault, and is started again`)
     }
     history.addFault(`${name} exits with ${how}`, name)
     machine.host.crash()
@@ -80,7 +80,7 @@ export class Supervisor {
   }
 
   #count(machine: SimMachine, process: SimProcess, how: number | string): void {
-    const { core: { world: { nowMicros } }, parts } = this.#run
+    const { core: { world: { nowMicros } }, deps } = this.#run
     const { name, output, startedMicros } = process
     const [ranMicros, isAwaited] = [nowMicros - startedMicros, this.awaited.has(name)]
     const hasWorked = ranMicros > START_MICROS || (how === 0 && !isAwaited)
@@ -92,9 +92,9 @@ export class Supervisor {
     const exits = { ...last, count: last.count + 1, hopeMicros, how, output, ranMicros }
     this.#exits.set(machine, exits)
     // The timeout of the test runner may come before any report.
-    if (exits.count === WARNED_EXITS && !this.#run.faults.areOn) parts.warn(describe(name, exits))
+    if (exits.count === WARNED_EXITS && !this.#run.faults.areOn) deps.warn(describe(name, exits))
     if (nowMicros - Math.max(hopeMicros, this.#run.history.progressMicros()) >= HOPELESS_MICROS) {
-      parts.fail(new Error(describe(name, exits)))
+      deps.fail(new Error(describe(name, exits)))
     }
   }
 

@@ -25,7 +25,7 @@ let turn: { owner: SimProcess | undefined; exitCode?: SimProcess["exitCode"] } |
 export const current = (): SimProcess | undefined => {
   const found = storage.getStore()
   if (found === null) return undefined
-  return found === undefined || found.parts.isOver() ? turn?.owner : found
+  return found === undefined || found.deps.isOver() ? turn?.owner : found
 }
 
 /** Unlike `current`, it does not guess by the turn. */

@@ -13,7 +13,7 @@ const WINDOW_BYTES = 1024 * 1024
 const HEAD_BYTES = 8_192
 const HEADERS = /(\r\n[\w-]+: .*)+\r\n\r\n/
 
-export interface Parts {
+export interface Dependencies {
   readonly core: ClusterCore
   readonly history: History
   readonly delayMicros: () => number
@@ -26,7 +26,7 @@ export class WireEnd implements Wire {
   readonly other: WireEnd
   /** Undefined until a server has accepted the connection. */
   handlers: WireHandlers | undefined
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #pipe: Pipe
   #hasEnded = false
   #isPaused = false
@@ -36,20 +36,20 @@ export class WireEnd implements Wire {
   #taken: (() => void) | undefined
 
   /** Also makes the other end. */
-  constructor(parts: Parts, process: SimProcess, peer: SimProcess, other?: WireEnd) {
-    const { faults, world } = parts.core
+  constructor(deps: Dependencies, process: SimProcess, peer: SimProcess, other?: WireEnd) {
+    const { faults, world } = deps.core
     const isOpen = (): boolean => faults.areNear(process.host, peer.host)
     this.process = process
-    this.#parts = parts
+    this.#deps = deps
     this.#pipe = new Pipe(world.timeline, isOpen, () => undefined, Infinity)
-    this.other = other ?? new WireEnd(parts, peer, process, this)
-    parts.ends.add(this)
+    this.other = other ?? new WireEnd(deps, peer, process, this)
+    deps.ends.add(this)
     process.finalizers.add(this.#processEnded)
   }
 
   /** `arrive` runs in the other kernel, also while its process is paused. */
   send(arrive: () => void): void {
-    this.#pipe.send(this.#parts.delayMicros(), arrive)
+    this.#pipe.send(this.#deps.delayMicros(), arrive)
   }
 
   tell(work: (handlers: WireHandlers) => void): void {
@@ -57,7 +57,7 @@ export class WireEnd implements Wire {
   }
 
   readonly write: Wire["write"] = (text, taken) => {
-    const [{ ends, history }, { other, process }] = [this.#parts, this]
+    const [{ ends, history }, { other, process }] = [this.#deps, this]
     if (!process.isAlive || text === "") return taken()
     history.send(Latin1.encode(text))
     const line = text.slice(0, HEAD_BYTES).replace(HEADERS, " ").replaceAll(/[^ -~]+/g, " ")
@@ -95,7 +95,7 @@ export class WireEnd implements Wire {
   }
 
   readonly close = (isReset: boolean): void => {
-    if (!this.#parts.ends.delete(this)) return
+    if (!this.#deps.ends.delete(this)) return
     this.process.finalizers.delete(this.#processEnded)
     // A writer that waits would wait for ever.
     if (isReset || this.other.#taken !== undefined) this.#reset()

@@ -34,7 +34,7 @@ import * as Command from "../../../src/contract/Command.ts"
 import * as LeaseNames from "../../../src/contract/LeaseNames.ts"
 import * as ClusterTest from "../../../src/testing/effect/ClusterTest.ts"
 import { endLeases } from "../../cache/EndLeases.ts"
-import { layerCache, onNode } from "../../entrances/Connected.ts"
+import { layerCache, onNode } from "../../entrypoints/Connected.ts"
 
 const options = { prefix: "cluster:" }
 

@@ -3,8 +3,8 @@ import { Effect, Layer, ManagedRuntime, Schema } from "effect"
 import { KeyValueStore, PersistedQueue } from "effect/persistence"
 import { afterAll, beforeAll } from "vitest"
 import { layerKeyValueStore, layerRedis } from "../../../src/index.ts"
-import { layerCache } from "../../entrances/Connected.ts"
-import { check } from "../../entrances/Contexts.ts"
+import { layerCache } from "../../entrypoints/Connected.ts"
+import { check } from "../../entrypoints/Contexts.ts"
 
 const runtime = ManagedRuntime.make(
   Layer.merge(

@@ -14,7 +14,7 @@ import { idOf } from "../../../src/adapters/effect/StoredRequest.ts"
 import * as CollectionCalls from "../../../src/cache/collections/CollectionCalls.ts"
 import * as PrefixKeys from "../../../src/cache/keys/PrefixKeys.ts"
 import { VALUE_LIMIT_BYTES } from "../../../src/contract/Command.ts"
-import { layerCache } from "../../entrances/Connected.ts"
+import { layerCache } from "../../entrypoints/Connected.ts"
 
 const address = { shardId: { group: "default", id: 1 }, entityType: "Mail", entityId: "a" }
 

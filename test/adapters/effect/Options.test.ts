@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Layer } from "effect"
 import * as Cluster from "../../../src/adapters/effect/Cluster.ts"
 import type * as RaftCache from "../../../src/cache/RaftCache.ts"
-import { layerCache } from "../../entrances/Connected.ts"
+import { layerCache } from "../../entrypoints/Connected.ts"
 
 const refusalOf = (layer: Layer.Layer<never, unknown, RaftCache.RaftCache>) =>
   Effect.matchCause(Effect.provide(Effect.scoped(Layer.build(layer)), layerCache), {

@@ -5,7 +5,7 @@ import { layerMessageStorage } from "../../../src/adapters/effect/Cluster.ts"
 import * as Keys from "../../../src/cache/keys/Keys.ts"
 import * as PrefixKeys from "../../../src/cache/keys/PrefixKeys.ts"
 import * as RaftCache from "../../../src/cache/RaftCache.ts"
-import { layerCache } from "../../entrances/Connected.ts"
+import { layerCache } from "../../entrypoints/Connected.ts"
 
 const start = Effect.scoped(Layer.build(Layer.fresh(layerMessageStorage({ prefix: "c:" }))))
 

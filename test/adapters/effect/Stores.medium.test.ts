@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Duration, Effect, Fiber, Layer, Schedule, Schema } from "effect"
 import { PersistedQueue, Persistence, RateLimiter, Redis } from "effect/persistence"
 import { layerRedis } from "../../../src/index.ts"
-import { layerCache } from "../../entrances/Connected.ts"
+import { layerCache } from "../../entrypoints/Connected.ts"
 import * as RedisPair from "../../redis/conversations/RedisPair.ts"
 
 const ours = Layer.provide(layerRedis, layerCache)

@@ -19,7 +19,7 @@ import { isFinished, tableOf } from "../../../src/adapters/effect/StoredRequest.
 import * as MemoryNode from "../../../src/cache/embedded/MemoryNode.ts"
 import * as Keys from "../../../src/cache/keys/Keys.ts"
 import * as RaftCache from "../../../src/cache/RaftCache.ts"
-import { layerCache } from "../../entrances/Connected.ts"
+import { layerCache } from "../../entrypoints/Connected.ts"
 
 const workflowOf = (name: string) =>
   Workflow.make(name, { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })

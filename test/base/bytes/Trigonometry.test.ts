@@ -3,14 +3,14 @@ import { describe, expect, it } from "@effect/vitest"
 import * as Elementary from "../../../src/base/bytes/Elementary.ts"
 import * as Trigonometry from "../../../src/base/bytes/Trigonometry.ts"
 import { runs } from "../../Long.ts"
-import { Dice } from "../../raft/Dice.ts"
+import { Rng } from "../../raft/Rng.ts"
 
-const dice = new Dice(1)
+const rng = new Rng(1)
 
 /** From 0 to 1, many of them near either end. */
 const fractions = Array.from({ length: runs(2_000) }, () => {
-  const small = dice.below(2 ** 30) / (2 ** 30 - 1) / 2 ** dice.pick([0, 0, 5, 10, 20, 40])
-  return dice.chance(0.7) ? small : 1 - small
+  const small = rng.below(2 ** 30) / (2 ** 30 - 1) / 2 ** rng.pick([0, 0, 5, 10, 20, 40])
+  return rng.chance(0.7) ? small : 1 - small
 })
 
 describe("a result is rounded correctly", () => {

@@ -3,11 +3,11 @@ import * as PseudoRandom from "../../../src/base/PseudoRandom.ts"
 import type { Action, Event, Purpose } from "../../../src/cache/cached/loader/Flight.ts"
 import { initial, step, WAITS } from "../../../src/cache/cached/loader/Flight.ts"
 
-const trouble = { _tag: "Unavailable" } as const
+const error = { _tag: "Unavailable" } as const
 
 const slow = {
   _tag: "Slow",
-  trouble,
+  error,
   isQueued: false,
   loadsWithinCall: true,
   awaitsClaim: false
@@ -27,13 +27,13 @@ const EVENTS = {
   lost: { _tag: "Lost", isLate: false },
   late: { _tag: "Lost", isLate: true },
   "waited out": { _tag: "WaitedOut" },
-  down: { _tag: "Failed", trouble, isFatal: false },
-  fatal: { _tag: "Failed", trouble, isFatal: true },
+  down: { _tag: "Failed", error, isFatal: false },
+  fatal: { _tag: "Failed", error, isFatal: true },
   slow,
   "slow queued": { ...slow, isQueued: true },
   "slow awaited": { ...slow, awaitsClaim: true },
   "slow with staleFor": { ...slow, loadsWithinCall: false },
-  rejected: { _tag: "Failed", trouble: { _tag: "Invalid" }, isFatal: false },
+  rejected: { _tag: "Failed", error: { _tag: "Invalid" }, isFatal: false },
   bypassed: { _tag: "Bypassed" },
   taken: { _tag: "Bypassed", isTaken: true },
   overdue: { _tag: "Overdue" },
@@ -52,7 +52,7 @@ const EVENTS = {
 const textOf = (action: Action): string =>
   [
     action._tag,
-    ...["mode", "value", "mishap", "callers"].flatMap((name) => Reflect.get(action, name) ?? [])
+    ...["mode", "value", "kind", "callers"].flatMap((name) => Reflect.get(action, name) ?? [])
   ]
     .join(" ")
 
@@ -129,9 +129,9 @@ describe("a miss on a slow cluster", () => {
     ["goes on in the background if it may", "missing, slow with staleFor", "Relieve"],
     ["does not wait for its fill", `${CLAIMED}, loaded, slow`, "ServeEarly All, Relieve"],
     [
-      "spares hurried callers a second slow write",
+      "spares abortable callers a second slow write",
       "missing, granted, slowly unchanged, loaded",
-      "Store, ServeEarly Hurried"
+      "Store, ServeEarly Abortable"
     ]
   ])("%s", (_, events, actions) => expect(after(events)).toBe(actions))
 })

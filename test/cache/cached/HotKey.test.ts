@@ -81,7 +81,7 @@ const scenario = (
       expect(cache.load).toHaveBeenCalled()
     }).pipe(Effect.provide(RaftCache.layerMemory)))
 
-scenario("callers that are hurried", "1m", async ({ ask, waitASecond }) => {
+scenario("callers that are abortable", "1m", async ({ ask, waitASecond }) => {
   await ask()
   return stepsOf(() => waitASecond().then(waitASecond))
 })

@@ -64,8 +64,8 @@ describe("progress", () => {
         yield* Effect.sleep(MAX_WAIT + REQUESTS)
       }
       isHanging = false
-      const hurried = Effect.timeoutOption(oneOf([get, refresh])(1), REQUESTS)
-      expect(yield* anywhere(0, hurried)).toEqual(Option.some("tea"))
+      const abortable = Effect.timeoutOption(oneOf([get, refresh])(1), REQUESTS)
+      expect(yield* anywhere(0, abortable)).toEqual(Option.some("tea"))
     })
   )
 

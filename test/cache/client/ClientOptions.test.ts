@@ -26,14 +26,16 @@ it.live("failFast fails calls, but not those of the adapters or invalidations", 
   Effect.gen(function*() {
     const cache = yield* RaftCache.RaftCache
 
-    const patient: Array<Effect.Effect<unknown, unknown, RaftCache.RaftCache>> = [
+    const withoutFailFast: Array<Effect.Effect<unknown, unknown, RaftCache.RaftCache>> = [
       RaftCache.invalidateTags(["a"]),
       (yield* KeyValueStore).get("a"),
       (yield* Redis).send("GET", "a")
     ]
     expect(yield* failsFast(cache.get("a"))).toBe(true)
     expect(yield* failsFast(cache.set("a", "1"))).toBe(true)
-    expect(yield* Effect.forEach(patient, failsFast)).toEqual(patient.map(() => false))
+    expect(yield* Effect.forEach(withoutFailFast, failsFast)).toEqual(
+      withoutFailFast.map(() => false)
+    )
   }).pipe(Effect.provide(Stores)))
 
 it.live("a loop that retries at once lets the event loop run, so the client can reconnect", () =>

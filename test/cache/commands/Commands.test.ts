@@ -1,4 +1,4 @@
-/** What test/entrances/Calls.ts cannot show of `RaftCache.command`: long replies. */
+/** What test/entrypoints/Calls.ts cannot show of `RaftCache.command`: long replies. */
 import { assert, layer } from "@effect/vitest"
 import { Array as Arrays, Effect, Fiber } from "effect"
 import { RaftCache } from "../../../src/index.ts"

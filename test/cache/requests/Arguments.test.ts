@@ -1,4 +1,6 @@
-/** Mistakes that only the API for Effect allows. test/entrances/Calls.ts has those of all APIs. */
+/**
+ * Mistakes that only the API for Effect allows. test/entrypoints/Calls.ts has those of all APIs.
+ */
 import { assert, layer } from "@effect/vitest"
 import { Cause, Duration, Effect, Option } from "effect"
 import { TestClock } from "effect/testing"

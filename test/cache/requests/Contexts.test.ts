@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, ManagedRuntime, Option, References, Result, Schema, Stream } from "effect"
 import { afterAll } from "vitest"
 import { Keys, Lease, Messages, RaftCache, StateMachine } from "../../../src/index.ts"
-import { check, user } from "../../entrances/Contexts.ts"
+import { check, user } from "../../entrypoints/Contexts.ts"
 
 const appliedIn = new Set<string | undefined>()
 

@@ -3,8 +3,8 @@ import { assert, expect, it, onTestFinished } from "vitest"
 import { Keys, Lease, Messages, RaftCache, RedisServer } from "../../../src/index.ts"
 import * as EphemeralStorage from "../../../src/node/log/EphemeralStorage.ts"
 import { Storage, StorageError } from "../../../src/service/Storage.ts"
-import type { Api, NodeOptions, Work } from "../../entrances/Lifetimes.ts"
-import { AFTER_FAILURE, beginAll, specify, TTL_MILLIS as ttl } from "../../entrances/Lifetimes.ts"
+import type { Api, NodeOptions, Work } from "../../entrypoints/Lifetimes.ts"
+import { AFTER_FAILURE, beginAll, specify, TTL_MILLIS as ttl } from "../../entrypoints/Lifetimes.ts"
 import { freePort } from "../../live/tcp/RawPeer.ts"
 
 /** An interruption tells the work to end, and waits for it. */

@@ -18,7 +18,7 @@ const make = () => {
     (sequence) => shed.push(sequence)
   )
   writes.write(INCR, () => {})
-  const announce = () => writes.reported({ _tag: "Load", isPatient: false, refused: 3 })
+  const announce = () => writes.reported({ _tag: "Load", hasLongTimeout: false, refused: 3 })
   return { announce, meters, sender: senders[0]!, shed, writes }
 }
 

@@ -11,11 +11,11 @@ import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
 import { predictable } from "../../../src/sim/cache/DescribedRequests.ts"
 import { described } from "../../../src/sim/types/TypesRequests.ts"
 import { Writer } from "../../../src/wire/RespReply.ts"
-import { Dice } from "../../raft/Dice.ts"
+import { Rng } from "../../raft/Rng.ts"
 
 describe("the reads of a transaction", () => {
   it("give the same replies on a shared view as at once, whatever is written meanwhile", () => {
-    const dice = new Dice(1)
+    const rng = new Rng(1)
     const store = new Store({ ...Limits.standard })
     const onData = predictable.filter(({ categories, group }) =>
       group !== "scripting" && categories?.includes("dangerous") !== true
@@ -25,8 +25,8 @@ describe("the reads of a transaction", () => {
     const adding = writes.filter(({ name }) => /^(h?set|rpush|[szx]add|geoadd|pfadd)$/.test(name))
     let index = 0
     const draw = (commands: typeof reads) => {
-      const command = dice.pick(commands)
-      return { command, words: described(command)(index, (arity) => dice.below(arity)) }
+      const command = rng.pick(commands)
+      return { command, words: described(command)(index, (arity) => rng.below(arity)) }
     }
     const write = (commands: typeof reads) =>
       Machine.apply(store, Command.encodeCall(draw(commands).words), ++index, NEWEST)

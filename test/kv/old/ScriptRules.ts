@@ -46,7 +46,7 @@ export const SCRIPTS: Record<string, Rule> = {
     },
     results: [WRITES_TOO_MUCH, 2]
   },
-  "a script's calls have no surcharge": {
+  "a script's calls have no adjustment": {
     levels: [6, 7],
     run: (replica) => {
       replica.eval("redis.call('flushdb')")

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest"
 import * as Levels from "../../../src/contract/Levels.ts"
 import * as Machine from "../../../src/kv/Machine.ts"
 import { Store } from "../../../src/kv/store/Store.ts"
-import { EARLIEST_MILLIS, PATIENCE_MILLIS } from "../../../src/kv/store/TimeReset.ts"
+import { EARLIEST_MILLIS, TIMEOUT_MILLIS } from "../../../src/kv/store/TimeReset.ts"
 import { ClusterClock } from "../../../src/node/checks/ClusterClock.ts"
 import { LeaderChores } from "../../../src/node/LeaderChores.ts"
 import { TICK_MILLIS } from "../../../src/node/Ticker.ts"
@@ -56,32 +56,32 @@ describe("the time of the log", () => {
   it.each([1, 3])("is set back when %i clocks have been corrected for a while", (voters) => {
     const { idle } = leader(voters, HOUR)
     const right = Array(voters).fill(0)
-    expect(idle(PATIENCE_MILLIS, ...right)).toBe(1)
+    expect(idle(TIMEOUT_MILLIS, ...right)).toBe(1)
     expect(idle(200, ...right)).toBe(0)
   })
 
   it("is not set back by one clock of three", () => {
-    expect(leader(3, 0).idle(3 * PATIENCE_MILLIS, -HOUR, 0, 0)).toBe(0)
-    expect(leader(3, 0).idle(3 * PATIENCE_MILLIS, -HOUR, 0, HOUR)).toBe(0)
+    expect(leader(3, 0).idle(3 * TIMEOUT_MILLIS, -HOUR, 0, 0)).toBe(0)
+    expect(leader(3, 0).idle(3 * TIMEOUT_MILLIS, -HOUR, 0, HOUR)).toBe(0)
   })
 
   it("is not set back by a clock that is behind for a short time, again and again", () => {
     const { idle } = leader(1, 0)
     for (let round = 0; round < 3; round++) {
-      expect(idle(PATIENCE_MILLIS - 1_000, -HOUR)).toBe(0)
+      expect(idle(TIMEOUT_MILLIS - 1_000, -HOUR)).toBe(0)
       idle(200, 0)
     }
   })
 
   it("is not set back by a machine that has booted without a clock", () => {
-    expect(leader(1, 0).idle(3 * PATIENCE_MILLIS, -START)).toBe(0)
+    expect(leader(1, 0).idle(3 * TIMEOUT_MILLIS, -START)).toBe(0)
   })
 
   it.each([0, 5_000])("is watched for the whole time by a new leader, from %i ms on", (millis) => {
     const { elect, idle } = leader(1, HOUR)
-    idle(PATIENCE_MILLIS - 1_000, 0)
+    idle(TIMEOUT_MILLIS - 1_000, 0)
     elect(millis)
-    expect(idle(PATIENCE_MILLIS - 1_000, 0)).toBe(1)
+    expect(idle(TIMEOUT_MILLIS - 1_000, 0)).toBe(1)
     expect(idle(2_000, 0)).toBe(0)
   })
 })

@@ -3,13 +3,13 @@ import { describe, expect, it } from "vitest"
 import type { ReadOutcome, WriteOutcome } from "../../../src/node/Node.ts"
 import type { Hold } from "../../../src/node/requests/Holds.ts"
 import { Sender } from "../../../src/node/requests/Sender.ts"
-import type { Parts } from "../../../src/node/requests/Writes.ts"
+import type { Dependencies } from "../../../src/node/requests/Writes.ts"
 import { Writes } from "../../../src/node/requests/Writes.ts"
 
 const TIMEOUT_TICKS = 500
 
-const start = (parts?: Parts) => {
-  const writes = new Writes({ client: "00112233445566aa", epoch: 3 }, parts)
+const start = (deps?: Dependencies) => {
+  const writes = new Writes({ client: "00112233445566aa", epoch: 3 }, deps)
   const answers: Array<string> = []
   let now = 0
   const noting = (name: string) => (outcome: ReadOutcome | WriteOutcome) =>

@@ -11,7 +11,7 @@ import { PASSWORD, serve } from "../acl/Guarded.ts"
 
 const SHOP = "+@all -@dangerous ~shop:* %W~log:* &news"
 
-interface Parts {
+interface Dependencies {
   readonly link: RawLink
   /** Sends a Redis command as the user "admin". */
   readonly admin: (line: string) => Promise<unknown>
@@ -20,7 +20,7 @@ interface Parts {
   readonly stop: () => Promise<void>
 }
 
-const withLink = (rules: string, test: (parts: Parts) => Promise<void>) => () =>
+const withLink = (rules: string, test: (deps: Dependencies) => Promise<void>) => () =>
   Effect.gen(function*() {
     const scope = yield* Effect.acquireRelease(Scope.make(), (it) => Scope.close(it, Exit.void))
     const { admin, load, where } = yield* Scope.provide(serve({ ann: rules }), scope)
@@ -114,8 +114,8 @@ describe("RAFT LINK", () => {
 
   it.live(
     "rejects what no client may send, and goes on",
-    withLink("", async (parts) => {
-      const { admin, link } = parts
+    withLink("", async (deps) => {
+      const { admin, link } = deps
       const time: Command.Command = { _tag: "Time", millis: 2 ** 50 }
       expect(await link.ask({ _tag: "Submit", command: Command.encode(time) })).toEqual(
         rejected(/^ERR/)

@@ -8,11 +8,11 @@ import { Node } from "../../../src/node/Node.ts"
 import { Sender } from "../../../src/node/requests/Sender.ts"
 import { ConnectionTurns } from "../../../src/redis/server/ConnectionTurns.ts"
 import type { Write } from "../../../src/redis/server/HeldWrites.ts"
-import { HeldWrites, Line, PATIENCE_MILLIS } from "../../../src/redis/server/HeldWrites.ts"
+import { HeldWrites, TIMEOUT_MILLIS, WriteCounts } from "../../../src/redis/server/HeldWrites.ts"
 import type { Call } from "../FakeNode.ts"
 import { FakeNode } from "../FakeNode.ts"
 
-const encode = (line: string) => Command.encodeCall(Command.words(...line.split(" ")))
+const encode = (counts: string) => Command.encodeCall(Command.words(...counts.split(" ")))
 
 const TAKE = "SET lock mine NX"
 const RELEASE = "DEL lock"
@@ -49,12 +49,12 @@ const start = () => {
   const writes = new HeldWrites({ draw, loop, node, store: fake.store, turns })
   const answers: Array<string> = []
   const connect = () => {
-    const [line, sender] = [new Line(), new Sender("Redis")]
+    const [counts, sender] = [new WriteCounts(), new Sender("Redis")]
     const send = (text: string, before?: Before) => {
       const answer: Write["answer"] = ({ _tag }, isDry) =>
         void answers.push(`${text}: ${isDry && _tag === "Done" ? "dry" : _tag}`)
       const write = {
-        line,
+        counts,
         sender,
         before,
         answer,
@@ -68,7 +68,7 @@ const start = () => {
     }
     const record = () =>
       writes.record({
-        line,
+        counts,
         sender,
         before: undefined,
         answer: () => {},
@@ -89,14 +89,14 @@ const start = () => {
   }
   const wait = (millis: number) => (iterate(), void (clock.millis += millis))
   for (let writesSoFar = 0; writesSoFar < 3; writesSoFar++) {
-    wait(PATIENCE_MILLIS - 1)
+    wait(TIMEOUT_MILLIS - 1)
     connect().send("INCR earlier")
     answer("write")
   }
   logged.length = answers.length = 0
   const [one, other] = [connect(), connect()]
   /** Another node's write, which this node applies before it confirms a read. */
-  const elsewhere = (line: string) => fake.apply(encode(line))
+  const elsewhere = (counts: string) => fake.apply(encode(counts))
   return {
     answer,
     answers,
@@ -178,7 +178,7 @@ describe("a write that seems to change nothing", () => {
 describe("the writes of one connection", () => {
   it("enter the log in order as soon as one of them must", () => {
     const { logged, one } = start()
-    for (const line of [TAKE, "LPOP none", RELEASE]) one.send(line)
+    for (const counts of [TAKE, "LPOP none", RELEASE]) one.send(counts)
     expect(logged).toEqual([TAKE, "LPOP none", RELEASE])
   })
 
@@ -227,10 +227,10 @@ describe("the writes of one connection", () => {
 
   it.each(["a key is overdue", "the clock is unproven"])(
     "leave the earlier reads to an entry if %s",
-    (trouble) => {
+    (fault) => {
       const { answer, elsewhere, fake, logged, one } = start()
       elsewhere("SET brief v PX 500")
-      if (trouble === "a key is overdue") fake.clocks.own = 700
+      if (fault === "a key is overdue") fake.clocks.own = 700
       else fake.hasLeadersTime = false
       one.send(TAKE, () => {})
       answer("read")
@@ -243,13 +243,13 @@ describe("a write that its client may have given up", () => {
   type Started = ReturnType<typeof start>
 
   /** Each sends the write, and creates a reason to doubt that its client still waits. */
-  const doubts: ReadonlyArray<readonly [string, (it: Started, line: string) => void]> = [
-    ["it is old", ({ one, wait }, line) => (one.send(line), wait(PATIENCE_MILLIS))],
-    ["the process may have been paused before it", ({ one, wait }, line) => {
-      wait(PATIENCE_MILLIS + 1)
-      one.send(line)
+  const doubts: ReadonlyArray<readonly [string, (it: Started, counts: string) => void]> = [
+    ["it is old", ({ one, wait }, counts) => (one.send(counts), wait(TIMEOUT_MILLIS))],
+    ["the process may have been paused before it", ({ one, wait }, counts) => {
+      wait(TIMEOUT_MILLIS + 1)
+      one.send(counts)
     }],
-    ["its connection has ended", ({ one }, line) => (one.sender.end(), one.send(line))]
+    ["its connection has ended", ({ one }, counts) => (one.sender.end(), one.send(counts))]
   ]
 
   it.each(doubts)("enters the log before a later write, if %s", (_, doubt) => {
@@ -274,7 +274,7 @@ describe("a write that its client may have given up", () => {
   it("costs the later write no entry if that still changes nothing", () => {
     const { answer, answers, one, other, wait } = start()
     one.send("INCR n")
-    wait(PATIENCE_MILLIS)
+    wait(TIMEOUT_MILLIS)
     other.send(TAKE)
     answer("read")
     answer("write")
@@ -285,7 +285,7 @@ describe("a write that its client may have given up", () => {
     const { answer, logged, one, other, wait } = start()
     one.send("INCR n")
     one.sender.heldBack = 1
-    wait(PATIENCE_MILLIS)
+    wait(TIMEOUT_MILLIS)
     other.send(TAKE)
     answer("read")
     expect(logged).toEqual(["INCR n", TAKE])
@@ -320,7 +320,7 @@ describe("a write that its client may have given up", () => {
   it("is also followed by the pop of a blocking command", () => {
     const { logged, one, wait, writes } = start()
     one.send("LPUSHX list item")
-    wait(PATIENCE_MILLIS)
+    wait(TIMEOUT_MILLIS)
     writes.write(encode("BLPOP list 0"), () => {})
     expect(logged).toEqual(["LPUSHX list item", "BLPOP list 0"])
   })

@@ -12,7 +12,7 @@ import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
 import * as Resp from "../../../src/wire/Resp.ts"
 import { runs } from "../../Long.ts"
 import { counterexampleOf } from "../../Properties.ts"
-import { Dice } from "../../raft/Dice.ts"
+import { Rng } from "../../raft/Rng.ts"
 import * as RespStreams from "../../wire/RespStreams.ts"
 import type { Conversation } from "../conversations/Conversation.ts"
 import * as Conversations from "../conversations/Conversation.ts"
@@ -133,7 +133,7 @@ describe.skipIf(!RedisPair.isInstalled)(
 
     it("has the same replies if it consists of malformed requests", async () => {
       for (let seed = SEED; seed < SEED + CONVERSATIONS; seed++) {
-        const bytes = RespStreams.draw(new Dice(seed))
+        const bytes = RespStreams.draw(new Rng(seed))
         // The reply of Redis to a line beyond its limit depends on how much of it arrives at once.
         if (bytes.length > Resp.LINE_LIMIT_BYTES) continue
         // Redis does not find the end of a line after a zero byte, because it searches a C string.

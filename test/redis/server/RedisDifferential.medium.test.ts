@@ -11,7 +11,7 @@ import type * as Net from "node:net"
 import * as Latin1 from "../../../src/base/bytes/Latin1.ts"
 import * as EncodingSettings from "../../../src/redis/state/EncodingSettings.ts"
 import * as Resp from "../../../src/wire/Resp.ts"
-import { Dice } from "../../raft/Dice.ts"
+import { Rng } from "../../raft/Rng.ts"
 import * as RespStreams from "../../wire/RespStreams.ts"
 import { ID_OR_VERSION } from "../conversations/Differences.ts"
 import * as RedisPair from "../conversations/RedisPair.ts"
@@ -390,7 +390,7 @@ describe.skipIf(!RedisPair.isInstalled)("this server, compared with Redis", () =
 
   it("gives the same replies to random bytes", async () => {
     for (let seed = 1; seed <= STREAMS; seed++) {
-      const stream = RespStreams.draw(new Dice(seed))
+      const stream = RespStreams.draw(new Rng(seed))
       const text = Latin1.decode(stream, 0, stream.length)
       // The error of Redis for a long line depends on the pieces in which it arrives.
       if (LONG_ARGUMENT.test(text) || text.length > Resp.LINE_LIMIT_BYTES) continue

@@ -5,7 +5,7 @@
 import { afterAll, assert, beforeAll, describe, it } from "@effect/vitest"
 import { Effect, Exit, Scope } from "effect"
 import { runs } from "../../Long.ts"
-import { Dice } from "../../raft/Dice.ts"
+import { Rng } from "../../raft/Rng.ts"
 import type { Words } from "../conversations/Conversation.ts"
 import { alone, withBoth } from "../conversations/Conversation.ts"
 import * as RedisPair from "../conversations/RedisPair.ts"
@@ -35,8 +35,8 @@ describe.skipIf(!RedisPair.isInstalled)("compared with Redis", () => {
   }
 
   it.each(seeds)("a HyperLogLog has the same bytes and count as it grows: %d", (seed) => {
-    const dice = new Dice(seed)
-    const element = () => String(dice.below(1e9)).padEnd(dice.below(26), "\u00ff")
+    const rng = new Rng(seed)
+    const element = () => String(rng.below(1e9)).padEnd(rng.below(26), "\u00ff")
     // PFCOUNT of one key would change its bytes in Redis.
     const shown = (key: string) => [["GET", key], ["PFCOUNT", key, "absent"]]
     return agree([1, 20, 300, 300, 600, 200, 3_000].flatMap((count) => [
@@ -59,30 +59,30 @@ describe.skipIf(!RedisPair.isInstalled)("compared with Redis", () => {
     ]))
 
   it.each(seeds)("a search finds the same members in the same order: %d", (seed) => {
-    const dice = new Dice(seed)
-    const around = (middle: number, reach: number) => middle + reach * (dice.below(2e9) / 1e9 - 1)
+    const rng = new Rng(seed)
+    const around = (middle: number, reach: number) => middle + reach * (rng.below(2e9) / 1e9 - 1)
     const spread = [200, 0.5, 20, 0.001][seed % 4]!
-    const [east, north] = [dice.pick([13, 180, -70, 0]), dice.pick([0, 52, -67, 85])]
+    const [east, north] = [rng.pick([13, 180, -70, 0]), rng.pick([0, 52, -67, 85])]
     const position = () => [
       String((around(east, spread) + 540) % 360 - 180),
-      String(85 - Math.abs(85 - Math.abs(around(north, spread)) % 170) * dice.pick([1, 1, 1, 2]))
+      String(85 - Math.abs(85 - Math.abs(around(north, spread)) % 170) * rng.pick([1, 1, 1, 2]))
     ]
-    const length = () => String(around(1, 1) * spread * dice.pick([1, 10, 100]))
-    const member = () => `m${dice.below(300)}`
+    const length = () => String(around(1, 1) * spread * rng.pick([1, 10, 100]))
+    const member = () => `m${rng.below(300)}`
     const search = (): Words => [
       "GEOSEARCH",
       "g",
-      ...dice.pick([["FROMLONLAT", ...position()], ["FROMMEMBER", member()]]),
-      ...dice.pick([["BYRADIUS", length()], ["BYBOX", length(), length()]]),
-      dice.pick(["km", "mi"]),
-      ...dice.pick([[], ["ASC"], ["DESC"]]),
-      ...dice.pick([[], ["COUNT", "9"], ["COUNT", "9", "ANY"]]),
-      ...dice.pick([[], ["WITHDIST"], ["WITHHASH", "WITHCOORD"]])
+      ...rng.pick([["FROMLONLAT", ...position()], ["FROMMEMBER", member()]]),
+      ...rng.pick([["BYRADIUS", length()], ["BYBOX", length(), length()]]),
+      rng.pick(["km", "mi"]),
+      ...rng.pick([[], ["ASC"], ["DESC"]]),
+      ...rng.pick([[], ["COUNT", "9"], ["COUNT", "9", "ANY"]]),
+      ...rng.pick([[], ["WITHDIST"], ["WITHHASH", "WITHCOORD"]])
     ]
     return agree([
       ["GEOADD", "g", ...times(300, (at) => [...position(), `m${at}`]).flat()],
       ["GEOHASH", "g", ...times(50, member)],
-      ...times(50, () => ["GEODIST", "g", member(), member(), dice.pick(["m", "ft"])]),
+      ...times(50, () => ["GEODIST", "g", member(), member(), rng.pick(["m", "ft"])]),
       ...times(60, search)
     ])
   })

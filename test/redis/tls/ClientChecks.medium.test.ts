@@ -37,7 +37,7 @@ type Start = (
   log: (level: string, text: string) => void
 ) => Promise<void>
 
-const ENTRANCES: Record<string, Start> = {
+const ENTRY_POINTS: Record<string, Start> = {
   "open": async (redis, log) => {
     const peers = `n1=${host}:${await freePorts(1)}`
     const cache = await open({ id: "n1", peers, data: temporaryFolder(), redis, log })
@@ -57,7 +57,7 @@ const ENTRANCES: Record<string, Start> = {
 
 const SIGNED = "trusted revoked"
 
-describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entrance) => {
+describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRY_POINTS))("%s", (entryPoint) => {
   let files: Files
   beforeAll(() => void (files = makeFiles()))
   afterAll(cleanUp)
@@ -65,9 +65,12 @@ describe.runIf(Certificates.hasOpenssl).each(Object.keys(ENTRANCES))("%s", (entr
   const start = async (settings: object) => {
     const [port = 0] = await freePorts(1)
     const lines: Array<string> = []
-    await ENTRANCES[entrance]!({ port, tls: { ...files.server, ...settings } }, (level, text) => {
-      if (level !== "info" && /tls|Redis clients/.test(text)) lines.push(`${level} ${text}`)
-    })
+    await ENTRY_POINTS[entryPoint]!(
+      { port, tls: { ...files.server, ...settings } },
+      (level, text) => {
+        if (level !== "info" && /tls|Redis clients/.test(text)) lines.push(`${level} ${text}`)
+      }
+    )
     const served = () =>
       Effect.filter(
         Object.entries(files.clients),

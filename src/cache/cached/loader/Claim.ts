@@ -54,7 +54,7 @@ export const remove = (cluster: Cluster, key: Key, token: number | undefined, te
 export interface Asking {
   readonly key: Key
   readonly mode: Mode
-  /** The number of the latest caller (Lines.ts). */
+  /** The number of the latest caller (CallerQueues.ts). */
   readonly arrival: number
 }
 

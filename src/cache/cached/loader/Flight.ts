@@ -22,8 +22,8 @@
  * cluster fails it at any step, it loads without a claim, and stores nothing. A refresh that stores
  * nothing removes the older value.
  */
-import type { Mishap } from "./Mishap.ts"
-import type { Trouble } from "./Ports.ts"
+import type { BackgroundError } from "./BackgroundError.ts"
+import type { RequestError } from "./Ports.ts"
 
 /**
  * A `Miss` has no value. A `Revalidation` replaces a stale one in the background. A `Refresh`
@@ -90,10 +90,10 @@ export type Event =
   | { readonly _tag: "Lost"; readonly isLate: boolean }
   /** `maxWait` has passed since the flight began to wait. */
   | { readonly _tag: "WaitedOut" }
-  /** Writes are slow, and the flight or a hurried caller has waited another second. */
+  /** Writes are slow, and the flight or an abortable caller has waited another second. */
   | {
     readonly _tag: "Slow"
-    readonly trouble: Trouble
+    readonly error: RequestError
     /** Whether the request for its claim has not left this process. */
     readonly isQueued: boolean
     /** As in `Definition`. */
@@ -102,7 +102,7 @@ export type Event =
     readonly awaitsClaim: boolean
   }
   /** A request has failed. `isFatal`: the application would rather fail than do without it. */
-  | { readonly _tag: "Failed"; readonly trouble: Trouble; readonly isFatal: boolean }
+  | { readonly _tag: "Failed"; readonly error: RequestError; readonly isFatal: boolean }
   /**
    * The flight is to store nothing. `isTaken`: the key holds other data, which must stay. Any error
    * has been reported.
@@ -139,14 +139,14 @@ export type Action =
   /** Leaves the slow claim to the next flight of the key, and notes that the key was missed. */
   | { readonly _tag: "Forgo" }
   /** Gives callers the loaded value while it is still being written, but never a refresh. */
-  | { readonly _tag: "ServeEarly"; readonly callers: "All" | "Hurried" }
+  | { readonly _tag: "ServeEarly"; readonly callers: "All" | "Abortable" }
   /** Begins a load without a claim for the callers that wait for no running load. */
-  | { readonly _tag: "Relieve"; readonly trouble: Trouble }
+  | { readonly _tag: "Relieve"; readonly error: RequestError }
   /** Gives callers the value that was found, or was stored, or was only loaded. */
   | { readonly _tag: "Serve"; readonly value: "Found" | "Stored" | "Loaded" }
-  /** Fails the callers: without `trouble`, as the load has failed. */
-  | { readonly _tag: "Fail"; readonly trouble?: Trouble }
-  | { readonly _tag: "Report"; readonly mishap: Mishap; readonly error: unknown }
+  /** Fails the callers: without `error`, as the load has failed. */
+  | { readonly _tag: "Fail"; readonly error?: RequestError }
+  | { readonly _tag: "Report"; readonly kind: BackgroundError; readonly error: unknown }
   /** The key is not to be revalidated for a while. */
   | { readonly _tag: "Pause" }
 
@@ -193,7 +193,7 @@ const invalidation = ({ removal }: State): ReadonlyArray<Action> =>
   removal === "None" ? [] : [{ _tag: "Invalidate" }]
 
 /** A refresh does not wait a second time for a cluster that is unavailable. */
-const troubled = (state: State, { _tag }: Trouble): State =>
+const afterError = (state: State, { _tag }: RequestError): State =>
   state.removal === "Due" && _tag === "Unavailable" ? { ...state, removal: "Deferred" } : state
 
 /** The key holds no older value of this cache. */
@@ -228,10 +228,10 @@ const suffices = ({ purpose }: State, value: "Fresh" | "Stale" | "Missing"): boo
 const isFatal = ({ purpose }: State, event: Event & { _tag: "Failed" }): boolean =>
   event.isFatal && purpose !== "Revalidation"
 
-const reportOf = (trouble: Trouble): Action => ({
+const reportOf = (error: RequestError): Action => ({
   _tag: "Report",
-  mishap: trouble._tag === "Unavailable" ? "Unavailable" : "NotStored",
-  error: trouble
+  kind: error._tag === "Unavailable" ? "Unavailable" : "NotStored",
+  error
 })
 
 /**
@@ -240,15 +240,15 @@ const reportOf = (trouble: Trouble): Action => ({
  */
 const slowClaim = (state: State, event: Event & { _tag: "Slow" }): Step => {
   const { purpose } = state
-  const { trouble } = event
+  const { error } = event
   // Without callers to slow them down, queued claims would pile up.
-  if (purpose === "Miss" && event.isQueued) return bypass(state, reportOf(trouble))
+  if (purpose === "Miss" && event.isQueued) return bypass(state, reportOf(error))
   if (purpose === "Miss" && event.loadsWithinCall) {
     if (event.awaitsClaim) return stay(state)
-    const [next, actions] = bypass(state, reportOf(trouble))
+    const [next, actions] = bypass(state, reportOf(error))
     return [next, [{ _tag: "Forgo" }, ...actions]]
   }
-  return [{ ...state, isBackground: purpose !== "Refresh" }, [{ _tag: "Relieve", trouble }]]
+  return [{ ...state, isBackground: purpose !== "Refresh" }, [{ _tag: "Relieve", error }]]
 }
 
 const beforeLoad = (state: State, event: Event): Step => {
@@ -273,10 +273,10 @@ const beforeLoad = (state: State, event: Event): Step => {
     case "WaitedOut":
       return (phase === "Waiting" ? proceed : stay)({ ...state, waitsLeft: 0 })
     case "Failed": {
-      const { trouble } = event
+      const { error } = event
       return isFatal(state, event)
-        ? end(state, RELEASE, ...invalidation(state), { _tag: "Fail", trouble })
-        : bypass(troubled(state, trouble), reportOf(trouble))
+        ? end(state, RELEASE, ...invalidation(state), { _tag: "Fail", error })
+        : bypass(afterError(state, error), reportOf(error))
     }
     case "Slow":
       return slowClaim(state, event)
@@ -294,7 +294,7 @@ const notStored = (state: State, ...actions: ReadonlyArray<Action>): Step => {
     return [{ ...state, phase: "Storing", removal: "Deferred" }, [...actions, { _tag: "Remove" }]]
   }
   const late: ReadonlyArray<Action> = state.isLate
-    ? [{ _tag: "Report", mishap: "NotStored", error: new Error(LATE) }]
+    ? [{ _tag: "Report", kind: "NotStored", error: new Error(LATE) }]
     : []
   const serve: Action = { _tag: "Serve", value: "Loaded" }
   return end(state, SHARE, ...actions, ...late, ...invalidation(state), serve)
@@ -306,7 +306,7 @@ const overtaken = (state: State): Step =>
 
 const store = (state: State, token: number): Step => {
   const early: ReadonlyArray<Action> = state.hadSlowClaim
-    ? [{ _tag: "ServeEarly", callers: "Hurried" }]
+    ? [{ _tag: "ServeEarly", callers: "Abortable" }]
     : []
   return [{ ...state, phase: "Storing" }, [{ _tag: "Store", token }, ...early]]
 }
@@ -319,9 +319,9 @@ const lapse = (state: State, ...actions: ReadonlyArray<Action>): Step => [
 const idChanged = (state: State): Step => {
   const error = new Error(ID_CHANGED)
   if (state.purpose === "Revalidation") {
-    return end(state, RELEASE, PAUSE, { _tag: "Report", mishap: "NotRefreshed", error })
+    return end(state, RELEASE, PAUSE, { _tag: "Report", kind: "NotRefreshed", error })
   }
-  const report: Action = { _tag: "Report", mishap: "NotStored", error }
+  const report: Action = { _tag: "Report", kind: "NotStored", error }
   return [{ ...state, claim: "None", leastToken: 0 }, [SHARE, report, { _tag: "Isolate" }]]
 }
 
@@ -364,7 +364,7 @@ const afterLoad = (state: State, event: Event): Step => {
     case "Slow":
       return [state, [
         { _tag: "ServeEarly", callers: "All" },
-        { _tag: "Relieve", trouble: event.trouble }
+        { _tag: "Relieve", error: event.error }
       ]]
     case "Bypassed":
       return notStored(settled(state))
@@ -372,13 +372,13 @@ const afterLoad = (state: State, event: Event): Step => {
       if (event.isStored) return end(state, RELEASE, { _tag: "Serve", value: "Stored" })
       return state.removal === "Deferred" ? notStored(settled(state)) : overtaken(state)
     case "Failed": {
-      const { trouble } = event
+      const { error } = event
       return isFatal(state, event)
-        ? end(state, SHARE, ...invalidation(state), { _tag: "Fail", trouble })
-        : notStored(troubled(state, trouble), ...paused(state), {
+        ? end(state, SHARE, ...invalidation(state), { _tag: "Fail", error })
+        : notStored(afterError(state, error), ...paused(state), {
           _tag: "Report",
-          mishap: "NotStored",
-          error: trouble
+          kind: "NotStored",
+          error
         })
     }
     default:

@@ -3,11 +3,11 @@ import type { Scope } from "effect"
 import { Clock, Effect } from "effect"
 import { Chain } from "../../../base/Chain.ts"
 import type { Scheduler } from "../../scheduler/Scheduler.ts"
-import type { Parts as OutageParts } from "./Outages.ts"
+import type { Dependencies as OutageDependencies } from "./Outages.ts"
 import { Outages } from "./Outages.ts"
 import { RecentKeys } from "./RecentKeys.ts"
 import { Refreshes } from "./Refreshes.ts"
-import type { Parts as UnsentParts } from "./Unsent.ts"
+import type { Dependencies as UnsentDependencies } from "./Unsent.ts"
 import { Unsent } from "./Unsent.ts"
 
 /** Time after a slow miss within which another miss of the same key counts as repeated. */
@@ -29,13 +29,13 @@ export interface Process {
   readonly isIdle: () => boolean
 }
 
-export interface Parts extends OutageParts, Pick<UnsentParts, "send"> {
+export interface Dependencies extends OutageDependencies, Pick<UnsentDependencies, "send"> {
   readonly scheduler: Scheduler
 }
 
-export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =>
+export const make = (deps: Dependencies): Effect.Effect<Process, never, Scope.Scope> =>
   Effect.gen(function*() {
-    const { clock, scheduler: { fork, nowMillis }, send } = parts
+    const { clock, scheduler: { fork, nowMillis }, send } = deps
     const unsent = new Unsent({
       send,
       fork: (work) => fork(Effect.provideService(work, Clock.Clock, clock))
@@ -50,7 +50,7 @@ export const make = (parts: Parts): Effect.Effect<Process, never, Scope.Scope> =
       })
     )
     return {
-      outages: yield* Outages.make(parts),
+      outages: yield* Outages.make(deps),
       refreshes: new Refreshes(),
       unsent,
       unstored: new RecentKeys(nowMillis, REPEATED_MILLIS, REPEATED_KEYS),

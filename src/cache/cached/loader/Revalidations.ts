@@ -4,7 +4,7 @@
  * a place, or the first keys of a long list would take all places each time that it is read.
  */
 import type { Key } from "../../../contract/Key.ts"
-import type { Caller, Flight } from "./Lines.ts"
+import type { Caller, Flight } from "./CallerQueues.ts"
 import type { Definition } from "./Ports.ts"
 
 export const REVALIDATION_LOADS = 100

@@ -53,7 +53,7 @@ export const replace = (route: Route, replaceAlways: Replace, define: Define): v
   route(
     process,
     "uptime",
-    ({ parts, startedMicros }) => (parts.world.nowMicros - startedMicros) / 1e6
+    ({ deps, startedMicros }) => (deps.world.nowMicros - startedMicros) / 1e6
   )
   replacePerformance(route, define)
   LoopMeasures.replace(route, define)

@@ -13,8 +13,8 @@ const RESOLUTION_MILLIS = 10
 
 type Use = hooks.EventLoopUtilization
 
-const idleMillisOf = ({ parts, startedMicros }: SimProcess): number =>
-  (parts.world.nowMicros - startedMicros) / 1_000
+const idleMillisOf = ({ deps, startedMicros }: SimProcess): number =>
+  (deps.world.nowMicros - startedMicros) / 1_000
 
 const utilization = (own: SimProcess, [one, earlier]: [Use?, Use?]): Use => ({
   idle: one && earlier ? one.idle - earlier.idle : idleMillisOf(own) - (one?.idle ?? 0),
@@ -25,8 +25,8 @@ const utilization = (own: SimProcess, [one, earlier]: [Use?, Use?]): Use => ({
 /** When each histogram has last recorded the time. */
 const recordedMicros = new WeakMap<object, number>()
 
-const recordDelta = ({ parts }: SimProcess, histogram: hooks.RecordableHistogram): void => {
-  const { nowMicros } = parts.world
+const recordDelta = ({ deps }: SimProcess, histogram: hooks.RecordableHistogram): void => {
+  const { nowMicros } = deps.world
   const micros = nowMicros - (recordedMicros.get(histogram) ?? nowMicros)
   recordedMicros.set(histogram, nowMicros)
   if (micros > 0) histogram.record(Math.ceil(1_000 * micros))

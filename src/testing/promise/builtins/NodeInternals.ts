@@ -21,7 +21,7 @@ export const misfit = (difference: string): Error =>
 /** Also fails the test, because the program may catch the error. */
 export const throwMisfit = (difference: string): never => {
   const error = misfit(difference)
-  Turns.current()?.parts.fail(error)
+  Turns.current()?.deps.fail(error)
   throw error
 }
 

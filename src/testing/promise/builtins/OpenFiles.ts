@@ -29,7 +29,7 @@ export const add = (process: SimProcess, descriptor: unknown, closes: boolean): 
   if (!opened.has(process)) {
     opened.set(process, new Map())
     // Requests that are still in the queue need their descriptors.
-    process.adopt(() => void process.parts.files.add(() => closeAll(process)))
+    process.adopt(() => void process.deps.files.add(() => closeAll(process)))
   }
   opened.get(process)!.set(descriptor, closes ? fstatSync(Number(descriptor)).ino : undefined)
 }

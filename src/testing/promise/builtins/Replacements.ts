@@ -28,7 +28,7 @@ const replaceWaits = (replace: Globals.Replace, define: Globals.Define): () => v
   Stacks.replace(replace)
   replace(globalThis, Simulation.KEY, () => () => {
     const process = Turns.current()
-    return process?.parts.seamOf(process)
+    return process?.deps.seamOf(process)
   })
   const ends = [
     Timers.replace(route, replace),

@@ -32,7 +32,7 @@ const awaitJob = (process: SimProcess, job: object): void => {
 /** The real work goes on, and may call the program back after the run. */
 const fail = (process: SimProcess, error: unknown): void => {
   Leftovers.guard(process)
-  process.parts.fail(error)
+  process.deps.fail(error)
 }
 
 /** Returns a function that ends it. */

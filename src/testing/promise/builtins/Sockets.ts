@@ -145,7 +145,7 @@ const connect = (process: SimProcess, socket: net.Socket, given: ReadonlyArray<u
     Assumptions.relyOn("closed sockets")
     NodeInternals.revive(socket)
   }
-  const { servers } = process.parts
+  const { servers } = process.deps
   const from = servers.freePort()
   attach(process, socket, [from, port], (it) => servers.dial(process, { from, host, port }, it))
   const connected = rest.at(-1)
@@ -154,7 +154,7 @@ const connect = (process: SimProcess, socket: net.Socket, given: ReadonlyArray<u
 
 const bind = (process: SimProcess, server: net.Server, host: string | null, wanted: number) => {
   if (wanted < 0) throw process.refuse("a server on a path")
-  const { servers } = process.parts
+  const { servers } = process.deps
   const [address, port] = [host ?? "::", wanted || servers.freePort()]
   const close = servers.listen(process, port, (from, open) => {
     const socket = Object.assign(makeSocket(), { server })

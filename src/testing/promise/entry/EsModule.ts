@@ -11,7 +11,7 @@ export interface Imported {
   readonly evaluate: (above: Array<EsModule>) => Promise<unknown> | undefined
 }
 
-export interface Parts {
+export interface Dependencies {
   readonly path: string
   readonly imports: ReadonlyArray<Import>
   readonly exports: Exports | undefined
@@ -33,7 +33,7 @@ export const forward = (to: Namespace, from: Namespace, names = Object.keys(from
 
 export class EsModule implements Imported {
   namespace: Namespace = {}
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   readonly #body: Generator | AsyncGenerator
   /** The module's code reads its imports from this list. */
   readonly #namespaces: Array<Namespace> = []
@@ -44,9 +44,9 @@ export class EsModule implements Imported {
   #root: EsModule | undefined
 
   /** If it has a top-level `await`, it reaches its pause only in the next microtask. */
-  constructor(parts: Parts) {
-    this.#parts = parts
-    this.#body = parts.start((own) => (this.namespace = own, this.#namespaces))
+  constructor(deps: Dependencies) {
+    this.#deps = deps
+    this.#body = deps.start((own) => (this.namespace = own, this.#namespaces))
     void this.#body.next()
     Object.defineProperty(this.namespace, Symbol.toStringTag, { value: "Module" })
   }
@@ -55,7 +55,7 @@ export class EsModule implements Imported {
   link(): boolean {
     const graph = new Set<EsModule>([this])
     for (const each of graph) {
-      if (!each.#isLinked) each.#dependencies = each.#parts.imports.map(each.#parts.find)
+      if (!each.#isLinked) each.#dependencies = each.#deps.imports.map(each.#deps.find)
       for (const next of each.#dependencies) if (next instanceof EsModule) graph.add(next)
     }
     const fresh = [...graph].filter((each) => !each.#isLinked)
@@ -65,7 +65,7 @@ export class EsModule implements Imported {
       each.#namespaces.push(...each.#dependencies.map(({ namespace }) => namespace))
       each.#isLinked = true
     }
-    return [...graph].some((each) => each.#parts.awaits)
+    return [...graph].some((each) => each.#deps.awaits)
   }
 
   evaluate(above: Array<EsModule>): Promise<unknown> | undefined {
@@ -75,7 +75,7 @@ export class EsModule implements Imported {
     above.push(this)
     try {
       const waits = this.#dependencies.flatMap((each) => each.evaluate(above) ?? [])
-      if (waits.length === 0 && !this.#parts.awaits) return void this.#run()
+      if (waits.length === 0 && !this.#deps.awaits) return void this.#run()
       const waiting = (async () => {
         if (waits.length > 0) await Promise.all(waits)
         await this.#run()
@@ -104,7 +104,7 @@ export class EsModule implements Imported {
   #run(): unknown {
     if (!this.#knowsNames()) this.#addStars()
     const ended = this.#body.next()
-    this.#parts.evaluated(this.namespace)
+    this.#deps.evaluated(this.namespace)
     return ended
   }
 
@@ -113,7 +113,7 @@ export class EsModule implements Imported {
     const all = new Set<Imported>([this])
     for (const each of all) {
       if (!(each instanceof EsModule)) continue
-      each.#parts.imports.forEach(({ isStar }, at) => isStar && all.add(each.#dependencies[at]!))
+      each.#deps.imports.forEach(({ isStar }, at) => isStar && all.add(each.#dependencies[at]!))
     }
     return [...all].slice(1)
   }
@@ -139,12 +139,12 @@ export class EsModule implements Imported {
 
   /** Follows re-exports, because TypeScript may re-export a type, which leaves no value. */
   #mayProvide(name: string, seen = new Set<Origin>()): boolean {
-    const { exports } = this.#parts
+    const { exports } = this.#deps
     if (exports === undefined) return true
     if (!exports.has(name)) {
       return this.#stars().some((each) =>
         !(each instanceof EsModule) ||
-        (name !== "default" && each.#parts.exports?.has(name) !== false &&
+        (name !== "default" && each.#deps.exports?.has(name) !== false &&
           each.#mayProvide(name, seen))
       )
     }
@@ -156,11 +156,11 @@ export class EsModule implements Imported {
   }
 
   #checkNames(): void {
-    const { imports, path } = this.#parts
+    const { imports, path } = this.#deps
     imports.forEach(({ id, names, values }, at) => {
       const other = this.#dependencies[at]!
       if (!(other instanceof EsModule)) return
-      const mayBeTypes = isTyped(path) || isTyped(other.#parts.path)
+      const mayBeTypes = isTyped(path) || isTyped(other.#deps.path)
       const missing = (mayBeTypes ? values : names).find((name) => !other.#mayProvide(name))
       if (missing === undefined) return
       throw new SyntaxError(`${id} does not provide an export named ${missing}, for ${path}`)

@@ -29,7 +29,7 @@ interface ModuleClass {
 
 const NodeModule = realProcess.getBuiltinModule("node:module") as unknown as ModuleClass
 
-export interface Parts {
+export interface Dependencies {
   readonly compiler: Compiler
   readonly process: NodeJS.Process
   readonly load: (found: Found, parent: Module) => unknown
@@ -38,31 +38,31 @@ export interface Parts {
 
 export class OwnModule {
   readonly Module: ModuleClass
-  readonly #parts: Parts
+  readonly #deps: Dependencies
   /** By the path, which is all that passes through a hook. */
   readonly #found = new Map<string, Found>()
 
-  constructor(parts: Parts) {
+  constructor(deps: Dependencies) {
     Assumptions.relyOn("modules")
-    this.#parts = parts
+    this.#deps = deps
     const Module: ModuleClass = class extends NodeModule {
       override require(id: string): unknown {
         return Module._load(id, this)
       }
 
       _compile(code: string, filename: string): unknown {
-        return parts.run(Object.assign(this, { filename }), code)
+        return deps.run(Object.assign(this, { filename }), code)
       }
     }
     const orMain = (parent?: Module | null): Module =>
-      parent?.filename ? parent : this.moduleOf(parts.compiler.entry)
+      parent?.filename ? parent : this.moduleOf(deps.compiler.entry)
     const own: Pick<ModuleClass, "_cache" | "_extensions" | "_load" | "_resolveFilename"> = {
       _cache: Object.create(null),
       _extensions: { ...NodeModule._extensions },
       _resolveFilename: (id, parent, _, options) => this.#resolve(id, orMain(parent), options),
       _load: (id, parent) => {
         const [from, path] = [orMain(parent), Module._resolveFilename(id, parent, false)]
-        return parts.load(this.#found.get(path) ?? this.#find(path, from), from)
+        return deps.load(this.#found.get(path) ?? this.#find(path, from), from)
       }
     }
     const createRequire = (from: unknown): NodeJS.Require =>
@@ -79,10 +79,10 @@ export class OwnModule {
     const { Module } = this
     const find = (id: string, options?: Options) =>
       Module._resolveFilename(id, module, false, options)
-    const paths = (id: string) => this.#parts.compiler.requireAt(module.filename).resolve.paths(id)
+    const paths = (id: string) => this.#deps.compiler.requireAt(module.filename).resolve.paths(id)
     return Object.assign((id: string) => module.require(id), {
       resolve: Object.assign(find, { paths }),
-      main: this.#parts.process.mainModule,
+      main: this.#deps.process.mainModule,
       cache: Module._cache,
       extensions: Module._extensions
     })
@@ -94,14 +94,14 @@ export class OwnModule {
     const found = this.#find(id, parent)
     const path = "path" in found
       ? found.path
-      : this.#parts.compiler.requireAt(parent.filename).resolve(found.id)
+      : this.#deps.compiler.requireAt(parent.filename).resolve(found.id)
     this.#found.set(path, found)
     return path
   }
 
   /** Falls back on the folders and file types that this process has added. */
   #find(id: string, { filename, paths = [] }: Module): Found {
-    const { compiler, process: { env } } = this.#parts
+    const { compiler, process: { env } } = this.#deps
     const usual = (folder: string): boolean =>
       NodeModule._nodeModulePaths(dirname(filename)).includes(folder)
     try {

@@ -39,8 +39,8 @@ const report = ({ owner, user }: Loading): void => {
       "of the simulation, and the socket was refused. Remove it from the option shared, or open " +
       "the socket in a function that the service calls"
   )
-  const parts = user.deref()?.parts
-  if (parts !== undefined && !parts.isOver()) return parts.fail(error)
+  const deps = user.deref()?.deps
+  if (deps !== undefined && !deps.isOver()) return deps.fail(error)
   // The run has ended, so only the test runner can still report it.
   Turns.inRealWorld(() =>
     Turns.realNextTick(() => {

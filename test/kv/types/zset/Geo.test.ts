@@ -11,7 +11,7 @@ import * as CommandTable from "../../../../src/kv/CommandTable.ts"
 import * as Limits from "../../../../src/kv/Limits.ts"
 import * as Layout from "../../../../src/kv/memory/Layout.ts"
 import * as GeoArea from "../../../../src/kv/types/zset/GeoArea.ts"
-import { Dice } from "../../../raft/Dice.ts"
+import { Rng } from "../../../raft/Rng.ts"
 import { last, Replica, shown } from "../Replica.ts"
 
 const SIZE = 600
@@ -37,18 +37,18 @@ describe("GEOADD", () => {
 
 describe("the estimate of a search", () => {
   it("never contradicts the exact distance, also at the edge and at the antipode", () => {
-    const dice = new Dice(1)
-    const degrees = (limit: number) => limit * (dice.below(2_000_001) / 1_000_000 - 1)
+    const rng = new Rng(1)
+    const degrees = (limit: number) => limit * (rng.below(2_000_001) / 1_000_000 - 1)
     const verdicts = new Set<boolean | undefined>()
     for (let left = 20_000; left > 0; left--) {
       const from = { longitude: degrees(180), latitude: degrees(85) }
-      const reach = dice.pick([0, 1e-7, 1e-3, 1, 80])
-      const near = dice.chance(0.2)
+      const reach = rng.pick([0, 1e-7, 1e-3, 1, 80])
+      const near = rng.chance(0.2)
         ? { longitude: from.longitude + 180, latitude: -from.latitude }
         : from
       const to = { longitude: near.longitude + degrees(reach), latitude: near.latitude }
       const radius = GeoArea.metersBetween(from, to) *
-        (1 + dice.pick([0, 2e-16, -2e-16, 0.1, -0.1]))
+        (1 + rng.pick([0, 2e-16, -2e-16, 0.1, -0.1]))
       const shape = { isBox: false, halfWidth: radius, halfHeight: radius, unitMeters: 1 }
       const verdict = GeoArea.estimateWithin(from, shape, to)
       verdicts.add(verdict)

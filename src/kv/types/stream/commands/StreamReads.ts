@@ -142,7 +142,7 @@ const waits: Waits = (words) => {
   return {
     timeoutMillis: request.timeoutMillis,
     keys: [...least.keys()],
-    line: `entries ${Array.from(least, ([key, id]) => `${key.length} ${key} ${id}`).join(" ")}`,
+    queue: `entries ${Array.from(least, ([key, id]) => `${key.length} ${key} ${id}`).join(" ")}`,
     typeCode: streams.code,
     takes: 0,
     available: (store, key) => {

@@ -6,7 +6,7 @@ import * as EncodedReply from "../../../../../src/contract/replies/EncodedReply.
 import { ReplyEncoder } from "../../../../../src/contract/replies/ReplyEncoder.ts"
 import * as CommandTable from "../../../../../src/kv/CommandTable.ts"
 import { runs } from "../../../../Long.ts"
-import { Dice } from "../../../../raft/Dice.ts"
+import { Rng } from "../../../../raft/Rng.ts"
 import { Replica, shown } from "../../Replica.ts"
 
 const CORRUPT = "INVALIDOBJ Corrupted HLL object detected"
@@ -66,9 +66,9 @@ describe("a corrupt string", () => {
 
   it("never makes a command throw", () => {
     for (let seed = 0; seed < runs(200); seed++) {
-      const [dice, replica] = [new Dice(seed), new Replica()]
-      replica.run(`pfadd h ${elements(dice.pick([1, 5, 50]))}`)
-      replica.run(`bitfield h set u8 #${dice.between(8, 30)} ${dice.below(256)}`)
+      const [rng, replica] = [new Rng(seed), new Replica()]
+      replica.run(`pfadd h ${elements(rng.pick([1, 5, 50]))}`)
+      replica.run(`bitfield h set u8 #${rng.between(8, 30)} ${rng.below(256)}`)
       for (const each of [`pfadd h a${elements(20)}`, "pfcount h", "pfmerge h h"]) {
         expect(String(replica.run(each))).toMatch(/^(\d+|OK|INVALIDOBJ .*)$/)
       }

@@ -3,7 +3,7 @@
  * a reply. Their chance falls with each request. So a short test and a handshake get their faults,
  * and a long test still gets on. The test's own requests to the cluster are spared.
  */
-import type * as Dice from "../../sim/engine/Dice.ts"
+import type * as Rng from "../../sim/engine/Rng.ts"
 import { NO_NODE } from "../../sim/engine/Timeline.ts"
 import type { RandomFaults } from "./RandomFaults.ts"
 import { GREETING } from "./RespText.ts"
@@ -25,7 +25,7 @@ const ODDS_PER_BREAK = 1
 const PIECES_PER_MILLE = 500
 const PIECE_MICROS = 50
 
-const isOneIn = (dice: Dice.Dice, odds: number): boolean => dice.below(2 ** 30) * odds < 2 ** 30
+const isOneIn = (rng: Rng.Rng, odds: number): boolean => rng.below(2 ** 30) * odds < 2 ** 30
 
 interface Counts {
   requests: number
@@ -33,7 +33,7 @@ interface Counts {
   breaks: number
 }
 
-export class Strikes {
+export class TargetedFaults {
   readonly #run: Run
   readonly #faults: RandomFaults
   readonly #requestOdds: number
@@ -53,35 +53,35 @@ export class Strikes {
     if (!this.#faults.areOn || process.isTest) return
     const count = ++this.#countsOf(process).requests
     const name = `r${process.host.number}.${count}`
-    const dice = this.#faults.diceOf(name)
-    if (!isOneIn(dice, count + this.#requestOdds)) return
-    const strike = () => this.#faults.atRequest(name, dice, process)
-    this.#run.core.world.timeline.after(0, NO_NODE, "fault", strike)
+    const rng = this.#faults.rngOf(name)
+    if (!isOneIn(rng, count + this.#requestOdds)) return
+    const inject = () => this.#faults.atRequest(name, rng, process)
+    this.#run.core.world.timeline.after(0, NO_NODE, "fault", inject)
   }
 
   /** For a new connection. `breaks` is called for each message, and tells whether it ends there. */
   connected(
     process: SimProcess
-  ): { readonly dice: Dice.Dice; readonly breaks: (when: string) => boolean } {
+  ): { readonly rng: Rng.Rng; readonly breaks: (when: string) => boolean } {
     const counts = this.#countsOf(process)
     const name = `c${process.host.number}.${++counts.connections}`
-    const dice = this.#faults.diceOf(name)
+    const rng = this.#faults.rngOf(name)
     let [age, isBroken] = [0, process.isTest]
     const breaks = (when: string): boolean => {
       if (isBroken || !this.#faults.has("disconnect")) return false
       const odds = this.#breakOdds + age++ + ODDS_PER_BREAK * counts.breaks
-      if (!isOneIn(dice, odds) || !this.#faults.allows(`${name}.${age}`)) return false
+      if (!isOneIn(rng, odds) || !this.#faults.allows(`${name}.${age}`)) return false
       counts.breaks++
       this.#run.history.addFault(`a connection of ${process.name} breaks ${when}`, process.name)
       return isBroken = true
     }
-    return { dice, breaks }
+    return { rng, breaks }
   }
 
   /** Opens the client's end of a connection. It leads to the cluster unless it has a `server`. */
   onWire(client: SimProcess, handlers: WireHandlers, open: Open, server?: SimProcess): Wire {
     if (!this.#faults.areOn || client === server) return open(handlers)
-    const { breaks, dice } = this.connected(client.isTest ? server ?? client : client)
+    const { breaks, rng } = this.connected(client.isTest ? server ?? client : client)
     const reset = (): void => handlers.failed("read", "ECONNRESET")
     /** Each has a turn coming. What arrives meanwhile must stay behind them. */
     const due: Array<() => void> = []
@@ -92,8 +92,8 @@ export class Strikes {
       failed: (...given) => inTurn(() => handlers.failed(...given)),
       received: (text) => {
         // The length of a reply must not change the run: that of INFO has real figures.
-        const at = Math.floor(text.length * dice.below(1_000) / 1_000)
-        const isCut = dice.chance(PIECES_PER_MILLE) && this.#faults.has("messages")
+        const at = Math.floor(text.length * rng.below(1_000) / 1_000)
+        const isCut = rng.chance(PIECES_PER_MILLE) && this.#faults.has("messages")
         const isLost = breaks("within a reply")
         if (!isCut && !isLost) return inTurn(() => handlers.received(text))
         due.push(() => at > 0 && handlers.received(text.slice(0, at)))

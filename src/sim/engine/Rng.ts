@@ -4,7 +4,7 @@
  */
 import * as Random from "../../raft/Random.ts"
 
-export interface Dice {
+export interface Rng {
   /** Draws a whole number from 0 to `arity - 1`. `arity` must be at least 1. */
   readonly below: (arity: number) => number
   /** Draws a whole number from `least` to `most`, inclusive. */
@@ -24,7 +24,7 @@ export interface Dice {
 
 const HALVINGS_LIMIT = 4
 
-export const make = (seed: number, purpose: string): Dice => {
+export const make = (seed: number, purpose: string): Rng => {
   let word = Random.seed(seed, purpose)
   const below = (arity: number): number => {
     const [next, value] = Random.next(word)

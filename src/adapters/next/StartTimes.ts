@@ -14,14 +14,14 @@ const REMEMBERED = 1_000
 const STEP_MILLIS = 0.001
 
 /**
- * Maximum number of times that an older birth is passed on. Each computation that takes it is a
- * guess, so without a limit, overlapping ones could keep it alive for ever, and none would ever be
- * valid.
+ * Maximum number of times that an older start time is passed on. Each computation that takes it is
+ * a guess, so without a limit, overlapping ones could keep it alive for ever, and none would ever
+ * be valid.
  */
 const NESTING = 4
 
 /** `born` is undefined if it is unknown. `steps` counts the computations that passed it on. */
-export interface Birth {
+export interface StartTime {
   readonly born: Moment | undefined
   readonly steps: number
 }
@@ -31,7 +31,7 @@ interface Reading {
   readonly moment: Moment
 }
 
-interface Shared extends Birth {
+interface Shared extends StartTime {
   readonly atMillis: number
   readonly tags: ReadonlyArray<string>
 }
@@ -39,7 +39,7 @@ interface Shared extends Birth {
 /** The time as Next.js takes it. It forbids `Date.now` during a prerender. */
 export const wallMillis = (): number => performance.timeOrigin + performance.now()
 
-export class Births {
+export class StartTimes {
   readonly #readings: Array<Reading> = []
   readonly #shared: Array<Shared> = []
   #forgottenAtMillis = 0
@@ -57,30 +57,30 @@ export class Births {
 
   /**
    * Notes a result that the computations under way may contain although it is older than they are.
-   * Each that has all its tags then counts from its birth.
+   * Each that has all its tags then counts from its start time.
    */
-  share({ born, steps }: Birth, tags: ReadonlyArray<string>): void {
+  share({ born, steps }: StartTime, tags: ReadonlyArray<string>): void {
     if (steps >= NESTING || (born !== undefined && this.#aheadOf(born) >= 0)) return
     if (this.#shared.push({ atMillis: this.now(), born, steps, tags }) <= REMEMBERED) return
     this.#forgottenAtMillis = this.#shared.shift()!.atMillis
   }
 
   /** For a computation that began at this time, and has these tags. */
-  of(beganMillis: number, tags: ReadonlyArray<string>): Birth {
+  of(beganMillis: number, tags: ReadonlyArray<string>): StartTime {
     const read = this.#readings.findLast(({ atMillis }) => atMillis < beganMillis)
-    let birth: Birth = {
+    let startTime: StartTime = {
       born: beganMillis < this.#forgottenAtMillis ? undefined : read?.moment,
       steps: 0
     }
     for (const { atMillis, born, steps, tags: own } of this.#shared) {
-      if (birth.born === undefined) break
+      if (startTime.born === undefined) break
       if (atMillis < beganMillis || !own.every((tag) => tags.includes(tag))) continue
-      const older = born?.epoch === birth.born.epoch ? born : undefined
-      if (older === undefined || older.time < birth.born.time) {
-        birth = { born: older, steps: steps + 1 }
+      const older = born?.epoch === startTime.born.epoch ? born : undefined
+      if (older === undefined || older.time < startTime.born.time) {
+        startTime = { born: older, steps: steps + 1 }
       }
     }
-    return birth
+    return startTime
   }
 
   /** By how much a moment is later than the latest reading. NaN if they cannot be compared. */

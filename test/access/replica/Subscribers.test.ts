@@ -11,12 +11,12 @@ it("an event visits only the listeners of its channel or process", () => {
     skipped: vi.fn<() => void>()
   }
   const cancels = Array.from({ length: 1_000 }, (_, id) => [id, Buffer.from(`${id}`)])
-    .flat().map((to) => store.audience.listen(to, { ...member }))
+    .flat().map((to) => store.localSubscribers.listen(to, { ...member }))
   expect(store.listeners.size).toBe(1)
-  const [audience] = store.listeners
+  const [localSubscribers] = store.listeners
   replica.exec(["publish", "7", "a"], ["spublish", "7", "a"], ["publish", "other", "a"])
-  audience!.leased!({ process: { id: 7 } } as never, true)
-  audience!.skipped!()
+  localSubscribers!.leased!({ process: { id: 7 } } as never, true)
+  localSubscribers!.skipped!()
   expect(Object.values(member).map(({ mock }) => mock.calls.length)).toEqual([1, 1, 2_000])
   for (const cancel of cancels) cancel()
   expect(store.listeners.size).toBe(0)

@@ -1,4 +1,4 @@
-/** The messages by which nodes check each other (node/checks/Checkups.ts). */
+/** The messages by which nodes check each other (node/checks/PeerChecks.ts). */
 import * as Layout from "../base/bytes/Layout.ts"
 import type { Index } from "../raft/EntryId.ts"
 import type { NodeId } from "../raft/Event.ts"
@@ -33,8 +33,8 @@ export interface Progress {
 }
 
 /** Each node sends it to each other one, about once a second. The answer is a `ClockReading`. */
-export interface Checkup {
-  readonly _tag: "Checkup"
+export interface PeerCheck {
+  readonly _tag: "PeerCheck"
   readonly id: number
   readonly finding: Finding | undefined
   readonly comparison: Comparison | undefined
@@ -45,29 +45,29 @@ export interface Checkup {
 
 export interface ClockReading {
   readonly _tag: "ClockReading"
-  /** The id of the `Checkup` that this message answers. */
+  /** The id of the `PeerCheck` that this message answers. */
   readonly id: number
   /** The sender's own clock, in milliseconds since 1970. */
   readonly millis: number
 }
 
-/** Sent with each `Checkup`: the members to which the sender is connected. */
+/** Sent with each `PeerCheck`: the members to which the sender is connected. */
 export interface Connections {
   readonly _tag: "Connections"
   readonly members: ReadonlyArray<NodeId>
 }
 
-export type CheckupMessage = Checkup | ClockReading | Connections
+export type PeerCheckMessage = PeerCheck | ClockReading | Connections
 
-export const isCheckupMessage = (it: { readonly _tag: string }): it is CheckupMessage =>
-  it._tag === "Checkup" || it._tag === "ClockReading" || it._tag === "Connections"
+export const isPeerCheckMessage = (it: { readonly _tag: string }): it is PeerCheckMessage =>
+  it._tag === "PeerCheck" || it._tag === "ClockReading" || it._tag === "Connections"
 
 const { list, number, optional, struct, text } = Layout
 
 const ids = list(text)
 
-const kinds = Layout.kinds<CheckupMessage>({
-  Checkup: [1, {
+const kinds = Layout.kinds<PeerCheckMessage>({
+  PeerCheck: [1, {
     id: number,
     finding: optional(struct<Finding>({ index: number, digest: optional(text) })),
     comparison: optional(
@@ -86,10 +86,10 @@ const kinds = Layout.kinds<CheckupMessage>({
   Connections: [3, { members: ids }]
 })
 
-export const write = (writer: Writer, message: CheckupMessage): void =>
+export const write = (writer: Writer, message: PeerCheckMessage): void =>
   writer.bytes(kinds.encode(message))
 
-export const read = (reader: Reader): CheckupMessage => {
+export const read = (reader: Reader): PeerCheckMessage => {
   const message = kinds.decode(reader.bytes())
   if (message === undefined) throw new Malformed()
   return message

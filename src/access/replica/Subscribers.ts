@@ -10,7 +10,7 @@ type Member = Partial<Omit<Listener, "notified">>
 
 const nameOf = (channel: Uint8Array): string => Latin1.decode(channel, 0, channel.length)
 
-export class Audience implements Listener {
+export class Subscribers implements Listener {
   /** By the name of a channel, or the id of a process. */
   readonly #groups = new Map<string | number, Set<Member>>()
   readonly #renewers = new Set<Member>()
@@ -40,14 +40,14 @@ export class Audience implements Listener {
 
   /** Listens to the messages of a channel, or to the leases of a process. */
   listen(to: Uint8Array | number, member: Member): () => void {
-    const [groups, { headcount, listeners }] = [this.#groups, this.#store]
+    const [groups, { subscriberCounts, listeners }] = [this.#groups, this.#store]
     const name = typeof to === "number" ? to : nameOf(to)
     const group = groups.get(name) ?? new Set()
     groups.set(name, group.add(member))
     if (member.isRenewing !== undefined) this.#renewers.add(member)
     listeners.add(this)
     const count = (): void => {
-      if (typeof name === "string") headcount.set("typed", name, groups.get(name)?.size ?? 0)
+      if (typeof name === "string") subscriberCounts.set("typed", name, groups.get(name)?.size ?? 0)
     }
     count()
     return () => {

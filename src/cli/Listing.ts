@@ -6,15 +6,15 @@ import { formatAddress } from "../service/Members.ts"
 import { CommandError } from "./CommandError.ts"
 import * as CommandFlags from "./CommandFlags.ts"
 import * as Flags from "./Flags.ts"
+import * as ListingText from "./ListingText.ts"
 import * as ProgressBar from "./ProgressBar.ts"
-import * as SurveyText from "./SurveyText.ts"
 import * as Target from "./Target.ts"
 
 type Failure = RedisClient.RedisClientError | CommandError
 type Ask = (...words: ReadonlyArray<string>) => Effect.Effect<unknown, Failure>
 
 /** The work of a command, which returns its output. */
-type Work = (ask: Ask) => Effect.Effect<SurveyText.Output, Failure>
+type Work = (ask: Ask) => Effect.Effect<ListingText.Output, Failure>
 
 const eachPage = <Row>(
   askAt: (cursor: string) => ReturnType<Ask>,
@@ -30,11 +30,11 @@ const eachPage = <Row>(
 
 const sumKeys = (prefix: string): Work => (ask) =>
   Effect.scoped(Effect.gen(function*() {
-    const sums = new Map<string, SurveyText.Sum>()
+    const sums = new Map<string, ListingText.Sum>()
     let [counted, fraction] = [0, 0]
     const position = Effect.sync(() => ({ fraction, text: `${counted} keys` }))
     yield* ProgressBar.follow(process.stderr, position)
-    yield* eachPage<SurveyText.Sum>((cursor) => ask("KEYS", cursor, prefix), (rows, next) => {
+    yield* eachPage<ListingText.Sum>((cursor) => ask("KEYS", cursor, prefix), (rows, next) => {
       for (const row of rows) {
         const [name, database, count, bytes, evictable] = row
         const id = `${database} ${name}`
@@ -44,22 +44,22 @@ const sumKeys = (prefix: string): Work => (ask) =>
       }
       fraction = next % PLACES / PLACES
     })
-    return SurveyText.ofKeys(prefix, [...sums.values()].sort((one, other) => other[3] - one[3]))
+    return ListingText.ofKeys(prefix, [...sums.values()].sort((one, other) => other[3] - one[3]))
   }))
 
 const listLocks: Work = (ask) =>
   Effect.gen(function*() {
-    const grants: Array<SurveyText.Grant> = []
-    yield* eachPage<SurveyText.Grant>((at) => ask("LEASES", at), (rows) => grants.push(...rows))
-    return SurveyText.ofLocks(grants)
+    const grants: Array<ListingText.Grant> = []
+    yield* eachPage<ListingText.Grant>((at) => ask("LEASES", at), (rows) => grants.push(...rows))
+    return ListingText.ofLocks(grants)
   })
 
 const release = (name: string, token: string): Work => (ask) =>
   Effect.flatMap(
     ask("ENDLEASE", token, name),
     (count) =>
-      count === 1 ? Effect.succeed(SurveyText.ofRelease(name, Number(token))) : new CommandError({
-        message: `nothing was released, because ${SurveyText.shown(name)} is not held with the ` +
+      count === 1 ? Effect.succeed(ListingText.ofRelease(name, Number(token))) : new CommandError({
+        message: `nothing was released, because ${ListingText.shown(name)} is not held with the ` +
           `token ${token}. Run "raftcache locks" for the current names and tokens`
       })
   )
@@ -83,11 +83,11 @@ const command =
   (workOf: (operands: ReadonlyArray<string>) => Work | string) => (argv: ReadonlyArray<string>) =>
     Effect.scoped(Effect.gen(function*() {
       const parsed = yield* Effect.fromResult(Flags.parse(argv, CommandFlags.operate))
-      const work = workOf(parsed.positionals.map(SurveyText.fromArgument))
+      const work = workOf(parsed.positionals.map(ListingText.fromArgument))
       if (typeof work === "string") return yield* new Flags.UsageError({ message: work })
       const { json, ...options } = yield* Flags.read(CommandFlags.operate, parsed.given)
       const output = yield* work(yield* connectTo(yield* Target.of(options, parsed.given)))
-      process.stdout.write(json ? SurveyText.toJson(output.json) : output.text)
+      process.stdout.write(json ? ListingText.toJson(output.json) : output.text)
     }))
 
 export const keys = command(([prefix = "", ...rest]) =>

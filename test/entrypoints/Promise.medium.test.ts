@@ -3,15 +3,15 @@ import { expect } from "vitest"
 import { connect, openMemory } from "../../src/promise/index.ts"
 import * as Calls from "./Calls.ts"
 import { connects, serve } from "./Connected.ts"
-import { withEntrance } from "./PromiseEntrance.ts"
+import { withEntryPoint } from "./PromiseEntryPoint.ts"
 
 it("revisions have 16 digits in the project `restored`, and only there", async ({ task }) => {
   await using cache = await openMemory()
   expect(await cache.set("a", "1") > 1e15).toBe(task.file.projectName === "restored")
 })
 
-it("the entrance with promises returns what all entrances return", () =>
-  withEntrance(
+it("the entry point with promises returns what all entry points return", () =>
+  withEntryPoint(
     Calls.check,
     async (now) => connects() ? connect({ at: await serve(now) }) : openMemory({ now })
   ))

@@ -9,7 +9,7 @@ import type { NodeId } from "../../raft/Event.ts"
 import type { State } from "../../raft/State.ts"
 import type { Endpoints } from "../../service/Endpoints.ts"
 
-export type Outlook =
+export type Routing =
   /** This node serves, or will as soon as any node does. */
   | { readonly _tag: "Here" }
   /** It has no leader, and no connections to a majority. Its clients stay, for now. */
@@ -57,7 +57,7 @@ const candidates = (raft: Raft, peers: Peers): ReadonlyArray<NodeId> => {
  * `turn` is undefined until `mayBeLeftOut` has held for the delay. Then it selects one of the
  * candidates, which take turns because one may be dead.
  */
-export const of = (raft: Raft, peers: Peers, turn: number | undefined): Outlook => {
+export const of = (raft: Raft, peers: Peers, turn: number | undefined): Routing => {
   const members = turn !== undefined && mayBeLeftOut(raft, peers) ? candidates(raft, peers) : []
   const lack = raft.leader === undefined ? "Leader" : "Disk"
   if (members.length > 0) {
@@ -69,5 +69,5 @@ export const of = (raft: Raft, peers: Peers, turn: number | undefined): Outlook 
 }
 
 /** Undefined unless the clients belong elsewhere. */
-export const lackOf = (outlook: Outlook): Lack | undefined =>
-  outlook._tag === "Elsewhere" ? outlook.lack : undefined
+export const lackOf = (routing: Routing): Lack | undefined =>
+  routing._tag === "Elsewhere" ? routing.lack : undefined

@@ -8,7 +8,7 @@ import * as Configurations from "../../raft/Configuration.ts"
 import type { NodeId } from "../../raft/Event.ts"
 import type { State } from "../../raft/State.ts"
 import { monotonicMillis } from "../../service/MonotonicTime.ts"
-import type { CheckupMessage, Progress } from "../../wire/CheckupMessage.ts"
+import type { PeerCheckMessage, Progress } from "../../wire/PeerCheckMessage.ts"
 import type { ApplySteps } from "../ApplySteps.ts"
 import type { CorePort } from "../CorePort.ts"
 import type { FeatureLevels } from "../FeatureLevels.ts"
@@ -18,7 +18,7 @@ import type { Comparisons } from "./Comparisons.ts"
 
 export const INTERVAL_MILLIS = 1_000
 
-export interface Parts {
+export interface Dependencies {
   readonly clock: Clock.Clock
   readonly time: ClusterClock
   readonly comparisons: Comparisons
@@ -33,31 +33,31 @@ export interface Parts {
 const progressOf = ({ applied, commit, log, role, term }: State): Progress | undefined =>
   role === "Leader" && log.termAt(commit) === term ? { applied, commit } : undefined
 
-export class Checkups {
+export class PeerChecks {
   /** See `Node.leaderCommit`. */
   leaderCommit = 0
-  readonly #parts: Parts
-  /** The last checkup that was sent, and when, by the monotonic clock. */
+  readonly #deps: Dependencies
+  /** The last peer check that was sent, and when, by the monotonic clock. */
   #sent = { id: -1, atMillis: 0 }
   /** In ticks. */
   #dueAt = 0
   /** What each member has reported last. Any of them may become the leader. */
   readonly #connections = new Map<NodeId, ReadonlyArray<NodeId>>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
-  /** Makes the next turn send a checkup. */
+  /** Makes the next turn send a peer check. */
   hasten(): void {
     this.#dueAt = 0
   }
 
   turn(state: State, core: CorePort): void {
-    this.#parts.time.voters = state.configuration.voters
+    this.#deps.time.voters = state.configuration.voters
     if (state.now < this.#dueAt) return
     this.#dueAt = state.now + Ticker.toTicks(INTERVAL_MILLIS)
-    const { applying, clock, comparisons, featureLevels } = this.#parts
+    const { applying, clock, comparisons, featureLevels } = this.#deps
     if (applying.hasDiverged) comparisons.confess()
     const standing = comparisons.standing()
     const peers = Configurations.members(state.configuration).filter((id) => id !== state.config.id)
@@ -69,7 +69,7 @@ export class Checkups {
       if (!members.includes(peer)) this.#connections.delete(peer)
     }
     for (const peer of peers) {
-      core.send(peer, { _tag: "Checkup", id, progress, ...standing })
+      core.send(peer, { _tag: "PeerCheck", id, progress, ...standing })
       if (members.includes(peer)) core.send(peer, { _tag: "Connections", members })
     }
   }
@@ -77,15 +77,20 @@ export class Checkups {
   /** See `Node.missingVoters`. */
   missingVoters(state: State): ReadonlyArray<NodeId> {
     const { config, configuration: { voters }, leader } = state
-    const own = this.#parts.featureLevels.connected(state)
+    const own = this.#deps.featureLevels.connected(state)
     if (leader === undefined || leader === config.id || !own.includes(leader)) return []
     // Until its first report has arrived, the leader may reach any voter.
     const reached = this.#connections.get(leader) ?? voters
     return voters.filter((id) => reached.includes(id) && !own.includes(id))
   }
 
-  receive(from: NodeId, message: CheckupMessage, { configuration }: State, core: CorePort): void {
-    const { applying, clock, comparisons, time } = this.#parts
+  receive(
+    from: NodeId,
+    message: PeerCheckMessage,
+    { configuration }: State,
+    core: CorePort
+  ): void {
+    const { applying, clock, comparisons, time } = this.#deps
     if (!Configurations.isMember(configuration, from)) return
     if (message._tag === "Connections") return void this.#connections.set(from, message.members)
     if (message._tag === "ClockReading") {

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from "vitest"
 import { internalsOf } from "../../src/api/Stores.ts"
 import { connect, openMemory } from "../../src/promise/index.ts"
-import { serve } from "../entrances/Connected.ts"
+import { serve } from "../entrypoints/Connected.ts"
 
 const pageOf = (bytes: number) => ({
   payload: new Uint8Array(bytes),
@@ -15,11 +15,15 @@ const start = async (opening = () => openMemory()) => {
   onTestFinished(() => cache.close())
   const errors: Array<string> = []
   const onError = (error: unknown) => errors.push(`${error}`)
-  const shelf = internalsOf(cache).shelf({ prefix: "page:", maxWaitMillis: 60_000, onError })
+  const manualCache = internalsOf(cache).manualCache({
+    prefix: "page:",
+    maxWaitMillis: 60_000,
+    onError
+  })
   const burst = (length: number, bytes: number) =>
-    Promise.all(Array.from({ length }, (_, at) => shelf.put(`${at}`, pageOf(bytes))))
-  const bytesOf = async (name: string) => (await shelf.look(name, []))!.value?.payload.length
-  return { burst, bytesOf, cache, errors, shelf }
+    Promise.all(Array.from({ length }, (_, at) => manualCache.put(`${at}`, pageOf(bytes))))
+  const bytesOf = async (name: string) => (await manualCache.look(name, []))!.value?.payload.length
+  return { burst, bytesOf, cache, errors, manualCache }
 }
 
 it("a burst is stored whole, and lets other writes pass", async () => {
@@ -32,28 +36,34 @@ it("a burst is stored whole, and lets other writes pass", async () => {
 })
 
 it("a discard is not undone by a value that waits, and keeps a later one", async () => {
-  const { burst, bytesOf, errors, shelf } = await start()
+  const { burst, bytesOf, errors, manualCache } = await start()
   await Promise.all([
     burst(2, 600_000),
-    ...["gone", "back"].flatMap((name) => [shelf.put(name, pageOf(1)), shelf.discard(name)]),
-    shelf.put("back", pageOf(2))
+    ...["gone", "back"].flatMap((
+      name
+    ) => [manualCache.put(name, pageOf(1)), manualCache.discard(name)]),
+    manualCache.put("back", pageOf(2))
   ])
   expect([await bytesOf("gone"), await bytesOf("back"), errors]).toEqual([undefined, 2, []])
 })
 
 it("a value that waits does not replace a later one that has a claim", async () => {
-  const { burst, bytesOf, shelf } = await start()
-  const { ticket } = await shelf.contend("home", 0, true)
-  await Promise.all([burst(4, 600_000), shelf.put("home", pageOf(1)), ticket!.store(pageOf(2))])
+  const { burst, bytesOf, manualCache } = await start()
+  const { ticket } = await manualCache.contend("home", 0, true)
+  await Promise.all([
+    burst(4, 600_000),
+    manualCache.put("home", pageOf(1)),
+    ticket!.store(pageOf(2))
+  ])
   expect(await bytesOf("home")).toBe(2)
 })
 
 it("beyond 32 MiB that wait, a value is reported, and ends the older one", async () => {
-  const { burst, bytesOf, errors, shelf } = await start()
-  await shelf.put("home", pageOf(1))
-  await Promise.all([burst(6, 7_000_000), shelf.put("home", pageOf(2))])
+  const { burst, bytesOf, errors, manualCache } = await start()
+  await manualCache.put("home", pageOf(1))
+  await Promise.all([burst(6, 7_000_000), manualCache.put("home", pageOf(2))])
   expect(await bytesOf("home")).toBeUndefined()
   expect(errors).toEqual([expect.stringContaining("other values wait for the cluster")])
-  await shelf.put("home", pageOf(3))
+  await manualCache.put("home", pageOf(3))
   expect(await bytesOf("home")).toBe(3)
 })

@@ -1,5 +1,5 @@
 /**
- * All subscribers that a node knows of: its Redis clients, those of the typed API (Audience.ts),
+ * All subscribers that a node knows of: its Redis clients, those of the typed API (Subscribers.ts),
  * and those that its peers have reported. It stands between the Redis server and the peers, so that
  * both also count the subscribers of the typed API.
  */
@@ -18,7 +18,7 @@ const REACHES: Readonly<Record<string, Reach>> = { publish: "channel", spublish:
 export const reachOf = (words: Words): Reach | undefined =>
   REACHES[CommandTable.find(words)?.name ?? ""]
 
-export class Headcount implements PeerSubscriptions {
+export class SubscriberCounts implements PeerSubscriptions {
   /** By name. The typed API subscribes only to channels. */
   readonly #own: Readonly<Record<Kind | "typed", Map<string, number>>> = {
     channel: new Map(),

@@ -3,11 +3,11 @@
  */
 import * as Random from "../../src/raft/Random.ts"
 
-export class Dice {
+export class Rng {
   #word: number
 
   constructor(seed: number) {
-    this.#word = Random.seed(seed, "dice")
+    this.#word = Random.seed(seed, "rng")
   }
 
   #next(): number {

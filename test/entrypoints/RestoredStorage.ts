@@ -1,7 +1,8 @@
 /**
- * In the project `restored` of vitest, this module takes the place of EphemeralStorage.ts. Each node
- * in memory then starts as the first node after `restore` or `recover` does, and its log indexes,
- * revisions and tokens have 16 digits. test/process/Restored.slow.test.ts uses the real commands.
+ * In the project `restored` of vitest, this module takes the place of EphemeralStorage.ts. Each
+ * node in memory then starts as the first node after `restore` or `recover` does, and its log
+ * indexes, revisions and tokens have 16 digits. test/process/Restored.slow.test.ts uses the real
+ * commands.
  */
 import { Effect, Layer } from "effect"
 import * as IndexBump from "../../src/node/IndexBump.ts"

@@ -1,22 +1,22 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Result } from "effect"
 import { crc32 } from "node:zlib"
-import * as LogSurvey from "../../../src/node/log/LogSurvey.ts"
+import * as LogInspection from "../../../src/node/log/LogInspection.ts"
 import * as Configurations from "../../../src/raft/Configuration.ts"
 import * as MemoryDisk from "../../../src/sim/disk/MemoryDisk.ts"
 import { calls, recover, refusal, segments, state, written } from "./LogOnMemory.ts"
 import * as StorageContract from "./StorageContract.ts"
 
-const survey = (disk: MemoryDisk.MemoryDisk, visit: LogSurvey.Visit = () => {}) =>
+const inspection = (disk: MemoryDisk.MemoryDisk, visit: LogInspection.Visit = () => {}) =>
   Effect.runSync(
-    Effect.result(Effect.provide(LogSurvey.make(visit), MemoryDisk.layer(disk)))
+    Effect.result(Effect.provide(LogInspection.make(visit), MemoryDisk.layer(disk)))
   )
 
-const surveyed = (disk: MemoryDisk.MemoryDisk) => Result.getOrThrow(survey(disk))
+const inspected = (disk: MemoryDisk.MemoryDisk) => Result.getOrThrow(inspection(disk))
 
-/** The reason why the survey fails. */
+/** The reason why the inspection fails. */
 const why = (disk: MemoryDisk.MemoryDisk): string => {
-  const error = Result.getOrThrow(Result.flip(survey(disk)))
+  const error = Result.getOrThrow(Result.flip(inspection(disk)))
   return error._tag === "StorageError" ? error.message : error.reason
 }
 
@@ -24,14 +24,14 @@ const why = (disk: MemoryDisk.MemoryDisk): string => {
 const contents = (disk: MemoryDisk.MemoryDisk) =>
   MemoryDisk.fileNames(disk).map((file) => [file, MemoryDisk.contents(disk, file)])
 
-describe("a survey of a data folder", () => {
+describe("an inspection of a data folder", () => {
   it.each([
     ["one segment", 10_000],
     ["several segments", 150]
   ])("reports what recovery would find, without changing anything: %s", (_, segmentLimitBytes) => {
     const disk = written(calls, { segmentLimitBytes })
     const before = contents(disk)
-    const { folder, outcome, segments: found } = surveyed(disk)
+    const { folder, outcome, segments: found } = inspected(disk)
     assert.deepStrictEqual(contents(disk), before)
     const sound = Result.getOrThrow(outcome)
     const { entries, hardState } = state(disk)
@@ -53,7 +53,7 @@ describe("a survey of a data folder", () => {
     const disk = written(calls, { segmentLimitBytes: 150 })
     const ends = new Map<string, number>()
     const shown: Array<string> = []
-    survey(disk, ({ file }, record, offset, sizeBytes) => {
+    inspection(disk, ({ file }, record, offset, sizeBytes) => {
       assert.strictEqual(offset, ends.get(file) ?? 0)
       assert.strictEqual(record._tag, offset === 0 ? "Head" : "Writes")
       ends.set(file, offset + sizeBytes)
@@ -83,7 +83,7 @@ describe("a survey of a data folder", () => {
         const spoilt = MemoryDisk.copy(disk)
         MemoryDisk.flipBit(spoilt, file, bit)
         const before = contents(spoilt)
-        const { outcome, segments: found } = surveyed(spoilt)
+        const { outcome, segments: found } = inspected(spoilt)
         assert.deepStrictEqual(contents(spoilt), before)
         assert.strictEqual(refusal(outcome).message, refusal(recover(spoilt)).message)
         const { soundBytes } = found.at(-1)!
@@ -97,18 +97,18 @@ describe("a survey of a data folder", () => {
     const [file] = segments(disk)
     const sizeBytes = MemoryDisk.contents(disk, file!).length - 1
     MemoryDisk.cut(disk, file!, sizeBytes)
-    const { torn } = Result.getOrThrow(surveyed(disk).outcome)
+    const { torn } = Result.getOrThrow(inspected(disk).outcome)
     assert.isDefined(torn)
     assert.deepStrictEqual([torn.file, torn.sizeBytes], [file, sizeBytes])
     assert.lengthOf(MemoryDisk.contents(disk, file!), sizeBytes)
-    assert.strictEqual(Result.getOrThrow(surveyed(disk).outcome).lastEntry.index, 3)
+    assert.strictEqual(Result.getOrThrow(inspected(disk).outcome).lastEntry.index, 3)
   })
 
   it("names the missing part of the log", () => {
     const disk = written(calls, { segmentLimitBytes: 1 })
     const [, second] = segments(disk)
     MemoryDisk.remove(disk, second!)
-    assert.include(refusal(surveyed(disk).outcome).message, `${second}: this part of the log is`)
+    assert.include(refusal(inspected(disk).outcome).message, `${second}: this part of the log is`)
   })
 
   it("refuses a folder that does not belong to a node or has another format", () => {

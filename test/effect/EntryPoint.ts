@@ -1,18 +1,18 @@
-/** Makes the calls of ../entrances/Calls.ts through `raftcache`. */
+/** Makes the calls of ../entrypoints/Calls.ts through `raftcache`. */
 import { Layer } from "effect"
 import { Duration, Effect, Result, Stream } from "effect"
 import { TestClock } from "effect/testing"
 import { Keys, Lease, RaftCache } from "../../src/index.ts"
-import * as Calls from "../entrances/Calls.ts"
+import * as Calls from "../entrypoints/Calls.ts"
 
 type Functions = Readonly<Record<string, unknown>>
 
-const makeEntrance = Effect.gen(function*() {
+const makeEntryPoint = Effect.gen(function*() {
   yield* TestClock.setTime(Calls.START)
   const run = Effect.runPromiseWith(yield* Effect.context<RaftCache.RaftCache>())
   const cache = (yield* RaftCache.RaftCache) as unknown as Functions
   const functions: Functions = { ...RaftCache, ...cache }
-  const entrance: Calls.Entrance = {
+  const entryPoint: Calls.EntryPoint = {
     computation: (value, name) =>
       name === "getOrSet" ? Effect.succeed(value) : () => Effect.succeed(value),
     call: async (name, parameters) => {
@@ -29,14 +29,14 @@ const makeEntrance = Effect.gen(function*() {
       ),
     wait: (millis) => run(TestClock.adjust(millis))
   }
-  return entrance
+  return entryPoint
 })
 
-export const withEntrance = <A>(
-  use: (entrance: Calls.Entrance) => Promise<A>,
+export const withEntryPoint = <A>(
+  use: (entryPoint: Calls.EntryPoint) => Promise<A>,
   layer: Layer.Layer<RaftCache.RaftCache> = RaftCache.layerMemory
 ): Promise<A> =>
-  Effect.runPromise(makeEntrance.pipe(
-    Effect.flatMap((entrance) => Effect.promise(() => use(entrance))),
+  Effect.runPromise(makeEntryPoint.pipe(
+    Effect.flatMap((entryPoint) => Effect.promise(() => use(entryPoint))),
     Effect.provide(Layer.provideMerge(layer, TestClock.layer()))
   ))

@@ -69,7 +69,7 @@ const carryOut = (batch: ReadonlyArray<Waiting>, stored: Result): Outcome => {
   return { results, written }
 }
 
-export class Line {
+export class SessionQueue {
   /** The results of the calls that have not ended. The store adds and deletes them. */
   readonly underWay = new Set<Promise<Result>>()
   readonly #cache: RaftCache

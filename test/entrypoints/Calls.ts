@@ -1,6 +1,6 @@
 /**
- * One list of calls with their results, for every entrance to the embedded API: `raftcache`,
- * `raftcache/promise` and `raftcache`. Each test of an entrance calls them in this order,
+ * One list of calls with their results, for every entry point to the embedded API: `raftcache`,
+ * `raftcache/promise` and `raftcache`. Each test of an entry point calls them in this order,
  * on one cache, whose time is `START` and moves only by `Wait`.
  *
  * Results are given as `raftcache/promise` returns them. `simplify` converts those of the others.
@@ -29,7 +29,7 @@ export interface Failure {
   readonly code: string
 }
 
-/** Any revision: those of the entrances differ, because their clusters do. */
+/** Any revision: those of the entry points differ, because their clusters do. */
 export const REVISION = "a revision"
 
 const failure = (code: string): Failure => ({ code })
@@ -276,8 +276,8 @@ export const calls: Cases = [
   ...extremes
 ]
 
-/** How a test calls the functions of one entrance. */
-export interface Entrance {
+/** How a test calls the functions of one entry point. */
+export interface EntryPoint {
   /** Makes the argument of a function that computes. `name` is that of the function. */
   readonly computation: (value: string, name: string) => unknown
   readonly call: (name: string, parameters: ReadonlyArray<unknown>) => Promise<unknown>
@@ -297,7 +297,9 @@ interface Durations {
   readonly toMillis: (duration: never) => number
 }
 
-/** Finds a function by its name, such as `keys.size`, in the modules of an entrance for Effect. */
+/**
+ * Finds a function by its name, such as `keys.size`, in the modules of an entry point for Effect.
+ */
 export const find = (
   name: string,
   functions: Readonly<Record<string, unknown>>,
@@ -328,18 +330,18 @@ const codeOf = (error: unknown): string => {
 const isComputation = (parameter: unknown): parameter is Computation =>
   typeof parameter === "object" && parameter !== null && "computes" in parameter
 
-const run = (entrance: Entrance, [name, ...parameters]: Call): Promise<unknown> => {
-  if (name === "wait") return entrance.wait(parameters[0] as number)
+const run = (entryPoint: EntryPoint, [name, ...parameters]: Call): Promise<unknown> => {
+  if (name === "wait") return entryPoint.wait(parameters[0] as number)
   if (name !== "transaction") {
-    return entrance.call(
+    return entryPoint.call(
       name,
       parameters.map((each) =>
-        isComputation(each) ? entrance.computation(each.computes, name) : each
+        isComputation(each) ? entryPoint.computation(each.computes, name) : each
       )
     )
   }
   const { steps } = parameters[0] as Steps
-  return entrance.transact((tx) =>
+  return entryPoint.transact((tx) =>
     steps.map(([name, ...parameters]) => tx[name]!(...parameters)).at(-1)
   )
 }
@@ -352,18 +354,18 @@ const comparable = ([name]: Call, result: unknown): unknown => {
 }
 
 /** Makes all calls, and returns their results and the messages of their errors. */
-export const resultsOf = async (entrance: Entrance): Promise<ReadonlyArray<unknown>> => {
+export const resultsOf = async (entryPoint: EntryPoint): Promise<ReadonlyArray<unknown>> => {
   const results: Array<unknown> = []
   for (const [call] of calls) {
-    results.push(await run(entrance, call).then((result) => comparable(call, result), String))
+    results.push(await run(entryPoint, call).then((result) => comparable(call, result), String))
   }
   return results
 }
 
 /** Makes all calls, and compares their results with the expected ones. */
-export const check = async (entrance: Entrance): Promise<void> => {
+export const check = async (entryPoint: EntryPoint): Promise<void> => {
   for (const [call, expected] of calls) {
-    const result = await run(entrance, call).then(
+    const result = await run(entryPoint, call).then(
       (result) => comparable(call, result),
       (error: unknown) => failure(codeOf(error))
     )

@@ -54,7 +54,7 @@ export interface IntactLog {
   readonly torn: Recovery.Torn | undefined
 }
 
-export interface Survey {
+export interface Inspection {
   readonly folder: DataFolder.DataFolder
   readonly segments: ReadonlyArray<Segment>
   readonly outcome: Result.Result<IntactLog, StorageError>
@@ -76,7 +76,7 @@ export type Visit = (
  * identity cannot be read, or on a disk error. Damage to the log or the snapshot is reported in
  * `outcome` instead.
  */
-export const make = (visit: Visit): Effect.Effect<Survey, DiskError | StorageError, Disk> =>
+export const make = (visit: Visit): Effect.Effect<Inspection, DiskError | StorageError, Disk> =>
   Effect.gen(function*() {
     const { list, location } = yield* Disk
     if (!(yield* list).includes(DataFolder.FILE)) {

@@ -1,30 +1,30 @@
 import { describe, expect, it, vi } from "@effect/vitest"
-import { Checkups } from "../../../src/node/checks/Checkups.ts"
+import { PeerChecks } from "../../../src/node/checks/PeerChecks.ts"
 import { FeatureLevels } from "../../../src/node/FeatureLevels.ts"
 import type { State } from "../../../src/raft/State.ts"
 import { realClock } from "../../Clocks.ts"
 import { elected, follower, leader } from "../../raft/Fixtures.ts"
 
-/** After its first checkup, which has the id 7. */
+/** After its first peer check, which has the id 7. */
 const checked = (state: State, hasDiverged = false) => {
   const [heard, confess, leaderPassed] = [1, 2, 3].map(() => vi.fn<() => void>())
   const sent: Array<object> = []
   const core = { step: () => {}, send: (_: string, it: object) => sent.push(it), newRef: () => 7 }
   const featureLevels = new FeatureLevels(11)
   featureLevels.introduced("n2", { featureLevel: 11, electionTimeoutMillis: 150 })
-  const checkups = new Checkups({
+  const peerChecks = new PeerChecks({
     clock: realClock(),
     time: { heard },
     comparisons: { confess, heard: () => {}, standing: () => ({}) },
     applying: { hasDiverged, leaderPassed },
     featureLevels
   } as never)
-  checkups.turn(state, core)
-  const receive = (from: string, it: object) => checkups.receive(from, it as never, state, core)
-  return { checkups, confess, heard, leaderPassed, receive, sent }
+  peerChecks.turn(state, core)
+  const receive = (from: string, it: object) => peerChecks.receive(from, it as never, state, core)
+  return { peerChecks, confess, heard, leaderPassed, receive, sent }
 }
 
-describe("a checkup", () => {
+describe("a peer check", () => {
   it("tells the progress only of a leader that has committed an entry of its term", () => {
     const { leaderPassed, receive } = checked(follower())
     for (const state of [follower({ log: [1], commit: 1 }), elected(), leader()]) {
@@ -33,7 +33,7 @@ describe("a checkup", () => {
     expect(leaderPassed!.mock.calls).toEqual([[{ applied: 1, commit: 1 }]])
   })
 
-  it("takes the clocks only of members that answer this very checkup", () => {
+  it("takes the clocks only of members that answer this very peer check", () => {
     const { heard, receive } = checked(follower())
     for (const [from, id] of [["n9", 7], ["n2", 6], ["n3", 7]] as const) {
       receive(from, { _tag: "ClockReading", id, millis: 1 })
@@ -50,10 +50,10 @@ describe("a follower that is connected only to its leader", () => {
   const state = { ...follower(), leader: "n2" }
 
   it("misses the voters that the leader reaches, and no others", () => {
-    const { checkups, receive, sent } = checked(state)
+    const { peerChecks, receive, sent } = checked(state)
     const missingAfter = (from: string, ...members: Array<string>) => {
       receive(from, { _tag: "Connections", members })
-      return checkups.missingVoters(state)
+      return peerChecks.missingVoters(state)
     }
     expect(sent).toContainEqual({ _tag: "Connections", members: ["n1", "n2"] })
     expect(missingAfter("n3", "n1")).toEqual(["n3"])

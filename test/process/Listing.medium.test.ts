@@ -13,7 +13,7 @@ import * as ReleasedProgram from "./ReleasedProgram.ts"
 
 afterEach(cleanUp)
 
-const PATIENT = { timeout: 30_000, interval: 20 }
+const GENEROUS_TIMEOUTS = { timeout: 30_000, interval: 20 }
 
 interface Lock {
   readonly name: string
@@ -163,5 +163,5 @@ it("a node of the last release is named as too old, but its holders are released
   await using cache = await connectTo(old)
   const { lost, token } = await cache.lease.acquire("report", { ttl: "1h" })
   expect((await run(upgraded, "locks", "release", "report", `${token}`)).code).toBe(0)
-  await vi.waitFor(() => expect(lost.aborted).toBe(true), PATIENT)
+  await vi.waitFor(() => expect(lost.aborted).toBe(true), GENEROUS_TIMEOUTS)
 })

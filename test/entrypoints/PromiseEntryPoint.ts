@@ -14,8 +14,8 @@ const collect = async (values: AsyncIterable<unknown>): Promise<Array<unknown>> 
 const isIterable = (result: unknown): result is AsyncIterable<unknown> =>
   typeof result === "object" && result !== null && Symbol.asyncIterator in result
 
-export const withEntrance = async <A>(
-  use: (entrance: Calls.Entrance) => Promise<A>,
+export const withEntryPoint = async <A>(
+  use: (entryPoint: Calls.EntryPoint) => Promise<A>,
   open = (now: () => number): Promise<RaftCache> => openMemory({ now })
 ): Promise<A> => {
   let time = Calls.START
