@@ -12,7 +12,7 @@ import * as Arguments from "../requests/Arguments.ts"
 import * as Call from "../requests/Call.ts"
 import * as CallOptions from "../requests/CallOptions.ts"
 import * as Encoding from "../requests/Encoding.ts"
-import * as Requests from "../requests/Requests.ts"
+import type * as Requests from "../requests/Requests.ts"
 
 /** Without `ignoreBOM`, a decoder drops U+FEFF at the beginning of a text. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })

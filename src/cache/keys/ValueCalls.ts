@@ -17,7 +17,7 @@ import * as Backend from "../requests/Backend.ts"
 import * as Call from "../requests/Call.ts"
 import * as CallOptions from "../requests/CallOptions.ts"
 import * as Encoding from "../requests/Encoding.ts"
-import * as Requests from "../requests/Requests.ts"
+import type * as Requests from "../requests/Requests.ts"
 import * as Traces from "../requests/Traces.ts"
 import * as KeyRequests from "./KeyRequests.ts"
 

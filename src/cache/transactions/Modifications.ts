@@ -14,7 +14,7 @@ import type { WriteError } from "../CacheService.ts"
 import * as Call from "../requests/Call.ts"
 import * as Encoding from "../requests/Encoding.ts"
 import type { Pending } from "../requests/RequestOptions.ts"
-import * as Requests from "../requests/Requests.ts"
+import type * as Requests from "../requests/Requests.ts"
 import * as Senders from "../requests/Senders.ts"
 
 type Stored = Pick<Found, "revision" | "value"> | undefined
