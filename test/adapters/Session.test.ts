@@ -223,6 +223,11 @@ it("refuses what is no cache, and a wrong option", () => {
   expect(() => new SessionStore(cache, { ttl: "1 month" } as never)).toThrow(/Pass milliseconds/)
 })
 
+it("refuses the cache of a version whose internals differ", () => {
+  const old = { [Symbol.for("raftcache/internals")]: { patient: () => old } }
+  expect(() => new SessionStore(old as never)).toThrow(/of this version of raftcache/)
+})
+
 it("gives its callback the error of a cache that could not be opened", async () => {
   const closed = new SessionStore(Promise.reject(new Error("no cluster")))
   await expect(promisify(closed.get).call(closed, "a")).rejects.toThrow("no cluster")
