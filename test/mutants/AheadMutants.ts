@@ -146,7 +146,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "raft/Durability.ts",
     find: "since: earlier.since,",
-    replace: "since,",
+    replace: "since: write.since,",
     test: {
       file: "raft/replication/ApplyAhead.test.ts",
       name: "counts a stall from the oldest part of a merged write"

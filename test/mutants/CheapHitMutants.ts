@@ -2,7 +2,7 @@
 import type { Mutant, NamedTest } from "./Mutant.ts"
 
 const HEADS: NamedTest = {
-  file: "access/loading/Envelope.test.ts",
+  file: "contract/Envelope.test.ts",
   name: "the head of a value does not depend on the value that was read before"
 }
 

@@ -160,7 +160,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "analysis",
     file: "node/requests/Forwarding.ts",
     find: "writes.probe()",
-    replace: "writes.resendAll()"
+    replace: "writes.session.resendAll()"
   },
   {
     id: "CG27",

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { transformSync } from "esbuild"
-import { globSync } from "node:fs"
+import { existsSync, globSync } from "node:fs"
 import { join } from "node:path"
 import * as Mutant from "./Mutant.ts"
 import { mutants } from "./Mutants.ts"
@@ -16,6 +16,12 @@ describe("the table of mutants", () => {
       const list: { mutants: typeof mutants } = await import(join(import.meta.dirname, name))
       assert.deepStrictEqual(list.mutants.map(({ id }) => id).filter((id) => !ids.includes(id)), [])
     }
+  })
+
+  it("names only test files that exist", () => {
+    const files = mutants.flatMap(({ test }) => test?.file ?? [])
+    assert.isNotEmpty(files)
+    assert.deepStrictEqual(files.filter((file) => !existsSync(join(root, "test", file))), [])
   })
 
   it("has unique ids", () => {

@@ -63,7 +63,7 @@ export const mutants: ReadonlyArray<Mutant> = [
 `,
     replace: `  const loading = new Loading(self)
   for (const { expiresAtMillis, name, revision, usage, value } of self.keys.all()) {
-    loading.keys.set(name, value, { expiresAtMillis, revision, usage })
+    loading.keys.get(0)!.set(name, value, { expiresAtMillis, revision, usage })
   }
 `
   },

@@ -73,6 +73,6 @@ export const mutants: ReadonlyArray<Mutant> = [
     "Writes such as SPOP draw from the random numbers of their node",
     "Request.ts",
     "draw: drawOfWrite(index, at)",
-    "draw: store.draw(2 ** 32)"
+    "draw: store.shared.draw(2 ** 32)"
   )
 ]
