@@ -16,7 +16,7 @@ export class Peers {
   readonly #network: Pick<Network["Service"], "disconnect" | "setPeers">
   readonly #membersCommitted: (index: Index, members: ReadonlyArray<NodeId>) => void
   #configuration: Configuration | undefined
-  #removedPeers: State["removedPeers"] | undefined
+  #parting: State["parting"] | undefined
   #lastCommitted: Configuration | undefined
   /** Committed configurations that wait for the disk. None is skipped, as it may free an id. */
   readonly #unreported: Array<Configuration> = []
@@ -35,10 +35,10 @@ export class Peers {
    * for each batch of inputs (Loop.ts), after all steps that can change the configuration.
    */
   turn(state: State): void {
-    const { commit, configuration, removedPeers, stable } = state
-    if (configuration !== this.#configuration || removedPeers !== this.#removedPeers) {
+    const { commit, configuration, parting, stable } = state
+    if (configuration !== this.#configuration || parting !== this.#parting) {
       this.#configuration = configuration
-      this.#removedPeers = removedPeers
+      this.#parting = parting
       this.#network.setPeers(addressesOf(state), Configurations.featureLevel(configuration))
     }
     if (configuration.index <= commit && configuration !== this.#lastCommitted) {
@@ -70,11 +70,11 @@ export class Peers {
 }
 
 /** Returns the address of each peer, from the newest configuration that contains the peer. */
-const addressesOf = ({ configuration, earlierConfigurations, removedPeers }: State): Addresses => {
+const addressesOf = ({ configuration, earlierConfigurations, parting }: State): Addresses => {
   const known: Addresses = Object.assign(
     {},
     ...[...earlierConfigurations, configuration].map(({ addresses }) => addresses)
   )
-  const peers = [...Configurations.members(configuration), ...Object.keys(removedPeers)]
+  const peers = [...Configurations.members(configuration), ...Object.keys(parting)]
   return Object.fromEntries(peers.map((peer) => [peer, known[peer] ?? ""]))
 }

@@ -12,7 +12,7 @@ import * as MachineApplication from "./MachineApplication.ts"
 import type { Replicas } from "./Replicas.ts"
 import { SETTINGS } from "./Replicas.ts"
 
-/** Has the `Parts` of machine/BorrowedMachine.ts, for another copy of this package. */
+/** Has the `Dependencies` of machine/BorrowedMachine.ts, for another copy of this package. */
 export class Lendable extends Context.Service<Lendable, object>()("raftcache/Lendable") {}
 
 export const make = <State, Command, Answer>(

@@ -103,10 +103,10 @@ export const mutants: ReadonlyArray<Mutant> = [
     source: "openraft 56486a60",
     file: "raft/membership/Followers.ts",
     find: `  follow(next, members)
-  next.removedPeers`,
+  next.parting`,
     replace: `  next.progress = {}
   follow(next, members)
-  next.removedPeers`
+  next.parting`
   },
   {
     id: "M11",

@@ -22,8 +22,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A removed node with an older version is taken for stopped after a lost message",
     source: "raftcache 7093f6dd",
     file: "node/FeatureLevels.ts",
-    find: "...Object.keys(state.removedPeers)",
-    replace: "...Object.keys(state.removedPeers).filter((id) => this.#peers.has(id))",
+    find: "...Object.keys(state.parting)",
+    replace: "...Object.keys(state.parting).filter((id) => this.#peers.has(id))",
     test: {
       file: "node/FeatureLevels.test.ts",
       name: "is not raised while a removed node with an older version still receives the log"

@@ -63,9 +63,9 @@ describe("the list of peers", () => {
       earlierConfigurations: [bootstrap],
       commit: 7,
       stable: 7,
-      removedPeers: { n2: { index: 7, until: 100 } }
+      parting: { n2: { index: 7, until: 100 } }
     }
-    const { peers, settled } = told(changed, { ...changed, removedPeers: {} })
+    const { peers, settled } = told(changed, { ...changed, parting: {} })
     assert.deepStrictEqual(peers, [
       { n1: "a:1", n3: "a:3", n2: "a:2" },
       { n1: "a:1", n3: "a:3" }

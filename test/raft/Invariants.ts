@@ -71,7 +71,7 @@ const checkLeader = (state: State): void => {
   insist(state.leader === config.id, "a leader knows who leads")
   const isGone = termStart < log.base.index
   insist(isGone || Log.termAt(log, termStart) === term, "a term starts with its no-op")
-  for (const peer of Object.keys(state.removedPeers)) {
+  for (const peer of Object.keys(state.parting)) {
     insist(Object.hasOwn(progress, peer), `no progress of ${peer}, which parts`)
     insist(!Configurations.isMember(state.configuration, peer), `${peer} parts`)
   }
@@ -98,7 +98,7 @@ const checkNoLeader = (state: State): void => {
   const hasNothing = Object.keys(progress).length === 0 &&
     proposals.length === 0 && reads.length === 0 && rounds.length === 0 &&
     state.change === undefined && state.catchingUp === undefined &&
-    Object.keys(state.removedPeers).length === 0
+    Object.keys(state.parting).length === 0
   insist(hasNothing, "whoever does not lead has nothing of a leader's")
   insist(leader !== config.id, "whoever does not lead knows it")
   insist(leader === undefined || role === "Follower", "a candidate knows of no leader")

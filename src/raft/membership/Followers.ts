@@ -10,12 +10,12 @@ import type { Dismissed } from "../Message.ts"
 import type { Progress } from "../replication/Progress.ts"
 import * as Progresses from "../replication/Progress.ts"
 import * as StepDown from "../replication/StepDown.ts"
-import type { RemovedPeer } from "../State.ts"
+import type { Parting } from "../State.ts"
 import type { Draft, Step } from "../Step.ts"
 import * as Steps from "../Step.ts"
 
 /** Maximum time for which a removed node still receives the log, in election timeouts. */
-export const REMOVED_PEER_TIMEOUTS = 10
+export const PARTING_ELECTION_TIMEOUTS = 10
 
 /**
  * Sets up the followers of a new leader: all other members, and the members of earlier
@@ -23,7 +23,7 @@ export const REMOVED_PEER_TIMEOUTS = 10
  */
 export const begin = (next: Draft): void => {
   next.progress = {}
-  next.removedPeers = {}
+  next.parting = {}
   for (const earlier of next.earlierConfigurations) follow(next, Configurations.members(earlier))
   changed(next)
 }
@@ -36,15 +36,12 @@ export const changed = (next: Draft): void => {
   const { configuration } = next
   const members = Configurations.members(configuration)
   const removed = Object.keys(next.progress).filter((peer) => !members.includes(peer))
-  const until = next.now + REMOVED_PEER_TIMEOUTS * next.config.electionTimeoutTicks
-  const removedPeers: RemovedPeer = { index: configuration.index, until }
+  const until = next.now + PARTING_ELECTION_TIMEOUTS * next.config.electionTimeoutTicks
+  const parting: Parting = { index: configuration.index, until }
   // Reset the progress of a node that was removed and added again: it may have lost its data.
-  for (const peer of members) if (Object.hasOwn(next.removedPeers, peer)) forget(next, peer)
+  for (const peer of members) if (Object.hasOwn(next.parting, peer)) forget(next, peer)
   follow(next, members)
-  next.removedPeers = {
-    ...Object.fromEntries(removed.map((peer) => [peer, removedPeers])),
-    ...next.removedPeers
-  }
+  next.parting = { ...Object.fromEntries(removed.map((peer) => [peer, parting])), ...next.parting }
 }
 
 const follow = (next: Draft, peers: ReadonlyArray<NodeId>): void => {
@@ -59,7 +56,7 @@ const follow = (next: Draft, peers: ReadonlyArray<NodeId>): void => {
 
 const forget = (next: Draft, peer: NodeId): void => {
   next.progress = without(next.progress, peer)
-  next.removedPeers = without(next.removedPeers, peer)
+  next.parting = without(next.parting, peer)
 }
 
 const without = <A>(record: Readonly<Record<NodeId, A>>, id: NodeId): Record<NodeId, A> =>
@@ -72,8 +69,8 @@ const without = <A>(record: Readonly<Record<NodeId, A>>, id: NodeId): Record<Nod
  */
 export const dismiss = (step: Step, peer: NodeId): boolean => {
   const { next } = step
-  if (!Object.hasOwn(next.removedPeers, peer)) return false
-  const { index, until } = next.removedPeers[peer]!
+  if (!Object.hasOwn(next.parting, peer)) return false
+  const { index, until } = next.parting[peer]!
   if (next.now >= until) {
     forget(next, peer)
     return true

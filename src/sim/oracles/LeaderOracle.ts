@@ -44,7 +44,7 @@ export const checkProgress = (
     const { match, next } = progress[peer]!
     const durable = durableOf(peer)
     const isSameTerm = before?.role === role && before.term === term
-    const known = isSameTerm && before.removedPeers[peer] === undefined
+    const known = isSameTerm && before.parting[peer] === undefined
       ? before.progress[peer]?.match ?? 0
       : 0
     if (match < known && !durable.hasRejoined && !durable.wasWiped) {

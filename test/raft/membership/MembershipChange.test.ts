@@ -213,7 +213,7 @@ describe("a joint configuration", () => {
     const [last] = run(start, persisted(start.seq), receive("n3", accepted(1, 3)))
     const [state, actions] = run(last, receive("m1", accepted(1, 3)))
     equal(state.configuration.voters, ["n1", "n3", "m1", "m2"])
-    equal(Object.keys(state.removedPeers), ["n2"])
+    equal(Object.keys(state.parting), ["n2"])
     assert.include(actions.flatMap((action) => action._tag === "Send" ? [action.to] : []), "n2")
   })
 })
@@ -330,13 +330,13 @@ describe("a removal", () => {
   it("forgets the removed node after ten election timeouts in any case", () => {
     let state = without
     for (let ticks = 0; ticks < 50; ticks++) state = held(run(state, tick(2))[0], "n2")
-    equal([Object.keys(state.progress), state.removedPeers], [["n2"], {}])
+    equal([Object.keys(state.progress), state.parting], [["n2"], {}])
     equal(run(state, receive("n3", accepted(1, 3))), [state, []])
   })
 
   it("that is undone discards the node's progress, because the node may have lost its log", () => {
     const [state] = run(without, receive("n3", accepted(1, 3)), change(8, { add: ["n3"] }))
-    equal([state.removedPeers, state.progress["n3"]?.match], [{}, 0])
+    equal([state.parting, state.progress["n3"]?.match], [{}, 0])
   })
 
   it("is reported by a node that has the configuration without it and is notified", () => {
@@ -454,7 +454,7 @@ describe("the next leader during a membership change", () => {
     equal(one.configuration, entering)
     const [two] = run(one, receive("n2", accepted(2, 2)))
     equal(two.configuration, members(3, ["n1", "n2", "m1"]))
-    equal(Object.keys(two.removedPeers), ["n3"])
+    equal(Object.keys(two.parting), ["n3"])
   })
 
   it("promotes learners that have caught up", () => {
@@ -470,7 +470,7 @@ describe("the next leader during a membership change", () => {
       booted(entering, left, members(3, left.voters, { learners: ["m2"] })),
       "n2"
     )
-    equal(Object.keys(state.removedPeers), ["n3"])
+    equal(Object.keys(state.parting), ["n3"])
     const done = held(state, "n2", "n3")
     assert.deepInclude(actionsOf(done, tick(2)), send("n3", dismissed(2, 3)))
   })

@@ -28,19 +28,18 @@ describe("a seed that is run twice", () => {
   it("is recorded from the last common checkpoint to the next one", () => {
     const original = Simulation.run(scenario({ operations: [], faults: [] }))
     const recorded: Array<Range | "nothing"> = []
-    /** A fake run that differs from checkpoint number `removedPeers` on. */
-    const run =
-      (name: string, count: number, removedPeers = count) => (record: Range | "nothing") => {
-        recorded.push(record)
-        const checkpoints = Array.from({ length: count }, (_, at) => ({
-          event: 1_024 * (at + 1),
-          hash: at < removedPeers ? `${at}` : `${at} of ${name}`
-        }))
-        const shared = { _tag: "Phase", number: 1, atMicros: 5, text: "shared" } as const
-        const own = { ...shared, number: 2, text: `own of ${name}` }
-        const trace = record === "nothing" ? [] : [shared, own]
-        return { ...original, traceHash: name, checkpoints, trace }
-      }
+    /** A fake run that differs from checkpoint number `parting` on. */
+    const run = (name: string, count: number, parting = count) => (record: Range | "nothing") => {
+      recorded.push(record)
+      const checkpoints = Array.from({ length: count }, (_, at) => ({
+        event: 1_024 * (at + 1),
+        hash: at < parting ? `${at}` : `${at} of ${name}`
+      }))
+      const shared = { _tag: "Phase", number: 1, atMicros: 5, text: "shared" } as const
+      const own = { ...shared, number: 2, text: `own of ${name}` }
+      const trace = record === "nothing" ? [] : [shared, own]
+      return { ...original, traceHash: name, checkpoints, trace }
+    }
     const { divergence } = Determinism.compare(run("one", 5, 2), run("other", 5, 2))
     assert.deepStrictEqual(recorded, [
       "nothing",

@@ -12,7 +12,7 @@ export const { createRequire: nodeRequire, isBuiltin } = realProcess.getBuiltinM
 
 const CONDITIONS = new Set(["node", "import", "module-sync", "node-addons"])
 
-/** The simulator must know this copy of raftcache, and the other one changes `Reflect` for good. */
+/** The simulator must know this copy of raftcache. reflect-metadata changes `Reflect` for good. */
 const ALWAYS_SHARED = /^(raftcache\/promise|reflect-metadata)(\/|$)/
 
 const PACKAGE_NAME = /^(@[^/]+\/)?[^/]*/
