@@ -1,4 +1,4 @@
-/** The tables of flags in docs/configuration.md, from the declarations of the flags. */
+/** The tables of flags in both pages on configuration, from the declarations of the flags. */
 import { Record } from "effect"
 import * as CommandFlags from "../../src/cli/CommandFlags.ts"
 import * as Flags from "../../src/cli/Flags.ts"
@@ -45,5 +45,6 @@ const others = {
   demo
 }
 
-export const flags = (): string =>
-  `## Flags\n\n${tableOf(NodeHelp.sections)}\n\n### Other commands\n\n${tableOf(others)}`
+export const ofNode = (): string => `## Flags\n\n${tableOf(NodeHelp.sections)}`
+
+export const ofOthers = (): string => tableOf(others)

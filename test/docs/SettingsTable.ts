@@ -1,6 +1,6 @@
 /**
- * The table of settings in docs/configuration.md: their values and ranges as a node answers
- * `CONFIG GET` and `CONFIG SET`.
+ * The table of settings in docs/reference/configuration.md: their values and ranges as a node
+ * answers `CONFIG GET` and `CONFIG SET`.
  */
 import { Effect } from "effect"
 import * as EncodingSettings from "../../src/redis/state/EncodingSettings.ts"

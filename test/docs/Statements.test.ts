@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as CommandFlags from "../../src/cli/CommandFlags.ts"
 import * as Flags from "../../src/cli/Flags.ts"
+import { openMemory } from "../../src/promise/index.ts"
 import { serve } from "../redis/FakeServer.ts"
 import { filesIn, linksOf, read } from "./Markdown.ts"
 
@@ -23,6 +24,13 @@ const FOREIGN_FLAGS = [
   "cascade",
   "pause",
   "disable-hot-restart"
+]
+
+/** Messages of redis-py, Envoy and Node.js. */
+const FOREIGN_MESSAGES = [
+  "No master found",
+  "Fault Injected: Error",
+  "ERR_PACKAGE_PATH_NOT_EXPORTED"
 ]
 
 /** Code that begins with a flag, and the command lines of raftcache. */
@@ -80,3 +88,36 @@ it.effect("the commands that a script is said not to have are refused there", ()
       assert.include(message, "not allowed from script", name)
     }
   }))
+
+it("every message that troubleshooting quotes is in the source", () => {
+  const source = filesIn("src", ".ts").map(read).join("").replace(/["`']\s*\+\s*["`']/g, "")
+  const quoted = [...read("docs/troubleshooting.md").matchAll(/^\| (`.*?) \|/gm)]
+    .flatMap(([, cell]) => [...cell!.matchAll(/`([^`]*)`/g)])
+    .flatMap(([, quote]) => quote!.split("...").map((part) => part.trim()))
+  assert.sameMembers(quoted.filter((part) => !source.includes(part)), FOREIGN_MESSAGES)
+})
+
+it("cached stores the values of Temporal, URLs and regular expressions", async () => {
+  const now = Temporal.ZonedDateTime.from("2027-01-02T03:04:05.123456789[Europe/Berlin]")
+  const date = now.toPlainDate()
+  const values = [
+    now,
+    now.toInstant(),
+    now.toPlainDateTime(),
+    now.toPlainTime(),
+    date,
+    date.toPlainYearMonth(),
+    date.toPlainMonthDay(),
+    Temporal.Duration.from({ milliseconds: 1_500 }),
+    new URL("http://localhost/a?b"),
+    new URLSearchParams("a=1"),
+    /a/gi
+  ]
+  let loads = 0
+  const cache = await openMemory()
+  const cached = cache.cached({ prefix: "a:", ttl: "5m", load: () => ({ values, load: ++loads }) })
+  const stored = await cached.get("a").then(() => cached.get("a")).finally(() => cache.close())
+  const describe = (value: object) => [value.constructor, String(value)]
+  assert.strictEqual(stored!.load, 1)
+  assert.deepStrictEqual(stored!.values.map(describe), values.map(describe))
+})

@@ -30,7 +30,11 @@ const pages: Readonly<Record<string, Readonly<Record<string, Effect.Effect<strin
     limits: Effect.sync(LimitsTable.further),
     shares: Effect.sync(SharesTable.shares)
   },
-  "configuration": { flags: Effect.sync(FlagsTable.flags), settings: SettingsTable.settings }
+  "configuration": { flags: Effect.sync(FlagsTable.ofNode) },
+  "reference/configuration": {
+    flags: Effect.sync(FlagsTable.ofOthers),
+    settings: SettingsTable.settings
+  }
 }
 
 /** The page with this table in its place. */

@@ -183,8 +183,8 @@ describe.each(["embedded", "a client"])("the span raftcache.get, %s", (kind) => 
   })
 })
 
-it("the examples of docs/monitoring.md report to a tracer of OpenTelemetry", async () => {
-  const page = readFileSync(new URL("../../docs/monitoring.md", import.meta.url), "utf8")
+it("the examples of docs/reference/monitoring.md report to a tracer of OpenTelemetry", async () => {
+  const page = readFileSync(new URL("../../docs/reference/monitoring.md", import.meta.url), "utf8")
   const code = Array.from(page.matchAll(/^```js\n(.*?)^```/gms), ([, text]) => text).join("")
   const ended: Array<object> = []
   const startSpan = (name: string, { attributes = {} } = {}) => {

@@ -74,8 +74,8 @@ describe("a check of many seeds", () => {
   })
 })
 
-describe("docs/testing.md", () => {
-  const page = read("../../docs/testing.md")
+describe("docs/reference/simulate.md", () => {
+  const page = read("../../docs/reference/simulate.md")
 
   it("contains the message of the example's failure", () => {
     const { message } = failureOf({ seeds: 100, application: bank(careless) })

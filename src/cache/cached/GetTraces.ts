@@ -1,6 +1,6 @@
 /**
  * Shows each `get` of a loading cache on a tracing channel of Node.js, and as a span of the calling
- * effect (docs/monitoring.md). Neither has an id or a value.
+ * effect (docs/reference/monitoring.md). Neither has an id or a value.
  */
 import { Cause, Context, Effect, Exit, Tracer } from "effect"
 import { tracingChannel } from "node:diagnostics_channel"
