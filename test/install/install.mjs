@@ -6,6 +6,7 @@
  * on Bun and on Deno. The examples of the manual are installed from Git, by the lines above them.
  * publint, @arethetypeswrong/cli and TypeScript 5 check how other tools resolve the package.
  * webpack, esbuild, Rollup and Jest must cope with a node that is loaded late.
+ * npm, pnpm and Yarn install the archive by the commands of docs/getting-started.md.
  * `--short` only installs the archive without Effect, for which npm fetches nothing.
  */
 import assert from "node:assert/strict"
@@ -21,7 +22,7 @@ import {
 } from "node:fs"
 import * as Net from "node:net"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { dirname, join } from "node:path"
 import { parseArgs, promisify } from "node:util"
 import { createClient } from "redis"
 
@@ -365,6 +366,41 @@ const checkManual = async (parent) => {
   assert.deepEqual([...unused], [], "these examples have no install lines")
 }
 
+const MANAGERS = ["pnpm@12.32.0", "@yarnpkg/cli-dist@4.19.0"]
+
+const checkManagers = async (parent, archive) => {
+  const tools = mkdtempSync(join(parent, "managers-"))
+  writeFileSync(join(tools, "package.json"), "{}")
+  await npm(tools, "install", ...MANAGERS)
+  const registry = (await npm(tools, "config", "get", "registry")).stdout.trim()
+  const env = {
+    ...process.env,
+    PATH: `${join(tools, "node_modules/.bin")}:${process.env.PATH}`,
+    // Both must write only into `tools`. In CI, Yarn would refuse to write a lock file.
+    XDG_CACHE_HOME: tools,
+    XDG_DATA_HOME: tools,
+    XDG_STATE_HOME: tools,
+    YARN_ENABLE_IMMUTABLE_INSTALLS: "false",
+    YARN_ENABLE_TELEMETRY: "false",
+    YARN_NPM_REGISTRY_SERVER: registry
+  }
+  const page = readFileSync(join(root, "docs/getting-started.md"), "utf8")
+  const rows = [...page.matchAll(/^\| (\w+) \| `(.*\.tgz")` \|$/gm)]
+  assert.deepEqual(rows.map(([, name]) => name), ["npm", "pnpm", "Yarn"])
+  for (const [, name, line] of rows) {
+    const cwd = mkdtempSync(join(parent, `${name}-`))
+    const run = async (script) => (await execute("sh", ["-ec", script], { cwd, env })).stdout
+    writeFileSync(join(cwd, "package.json"), "{}")
+    writeFileSync(join(cwd, "app.cjs"), plain)
+    await run(line.replace("$HOME/raftcache", dirname(archive)))
+    // Yarn makes no node_modules, so only its own commands find the package.
+    const prefix = name === "Yarn" ? "yarn " : "PATH=node_modules/.bin:$PATH "
+    assert.equal(await run(`${prefix}node app.cjs`), "hello\n")
+    assert.ok(archive.endsWith(`-${(await run(`${prefix}raftcache --version`)).trim()}.tgz`))
+    console.log(`the archive: installs with ${name}, and runs`)
+  }
+}
+
 /** The npm packages of the other runtimes, and the arguments with which they run a file. */
 const RUNTIMES = {
   "bun@1.5.0": ["bun", "--no-install"],
@@ -406,6 +442,7 @@ try {
     await checkLoaders(parent, archive)
     for (const effect of [undefined, EFFECTS.at(-1)]) await checkRollup(parent, archive, effect)
     await checkDefaults(parent, archive)
+    await checkManagers(parent, archive)
     await checkManual(parent)
     await checkRuntimes(parent, archive)
   }
