@@ -1,5 +1,5 @@
 /**
- * Starts three etcd nodes on this machine, and runs the load generator
+ * Starts three etcd nodes on this machine, with TLS between them, and runs the load generator
  * (EtcdLoad.c) on one of them.
  */
 import { once } from "node:events"
@@ -34,10 +34,10 @@ const statusAt = async (port) => {
 export const startCluster = async (folder, flags = {}) => {
   const ids = ["e1", "e2", "e3"]
   const ports = await Processes.freePorts(6)
-  const url = (port) => `http://127.0.0.1:${port}`
-  const peers = ids.map((id, at) => `${id}=${url(ports[at])}`).join(",")
+  const peerUrlOf = (at) => `https://127.0.0.1:${ports[at]}`
+  const peers = ids.map((id, at) => `${id}=${peerUrlOf(at)}`).join(",")
   const nodes = ids.map((id, at) => {
-    const [peerUrl, clientUrl] = [url(ports[at]), url(ports[3 + at])]
+    const [peerUrl, clientUrl] = [peerUrlOf(at), `http://127.0.0.1:${ports[3 + at]}`]
     const words = Processes.flags({
       name: id,
       "data-dir": join(folder, id),
@@ -50,7 +50,11 @@ export const startCluster = async (folder, flags = {}) => {
       ...flags
     })
     // etcd logs a lot even without errors.
-    return { id, port: ports[3 + at], program: Processes.start("etcd", words, "ignore") }
+    return {
+      id,
+      port: ports[3 + at],
+      program: Processes.start("etcd", ["--peer-auto-tls", ...words], "ignore")
+    }
   })
   const leader = await Processes.eventually(async () => {
     const all = await Promise.all(nodes.map(({ port }) => statusAt(port)))

@@ -1,6 +1,7 @@
 /**
  * Starts three raftcache nodes on this machine, connects to them, and runs redis-benchmark.
  */
+import { randomBytes } from "node:crypto"
 import * as Net from "node:net"
 import { setTimeout } from "node:timers/promises"
 import * as Processes from "./Processes.mjs"
@@ -83,14 +84,18 @@ export const restart = async (cluster) => {
   return (performance.now() - beganAt) / 1_000
 }
 
+/** Every cluster on several machines has a secret, so those of the benchmarks have one, too. */
+export const SECRET = randomBytes(32).toString("hex")
+
 /**
  * The options are those of the harness, but `flags` are names and values. Resolves when all nodes
  * serve clients.
  */
-export const startCluster = async ({ flags, program, ...options } = {}) => {
+export const startCluster = async ({ flags, hasSecret = true, program, ...options } = {}) => {
+  const secret = hasSecret ? { RAFTCACHE_CLUSTER_SECRET: SECRET } : {}
   const cluster = await Processes.Cluster.make({
     flags: Processes.flags({ "log-level": "error", ...flags }),
-    program: { errors: "inherit", ...program },
+    program: { errors: "inherit", ...program, environment: { ...secret, ...program?.environment } },
     ...options
   })
   await cluster.heal()

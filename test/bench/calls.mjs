@@ -90,7 +90,12 @@ const run = async (api, place) => {
   const nodes = place === "member" ? cluster.others(follower) : cluster.nodes
   const used = place === "follower" ? follower : leader
   const opened = place === "member"
-    ? await CallApis.open[api](place, { id: follower.id, peers, data: follower.folder })
+    ? await CallApis.open[api](place, {
+      id: follower.id,
+      peers,
+      data: follower.folder,
+      secret: Raftcache.SECRET
+    })
     : await connectTo(api, used)
   const redis = new IoRedis(used.redisPort, "127.0.0.1", { enableAutoPipelining: true })
   await fill(redis)

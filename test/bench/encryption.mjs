@@ -4,7 +4,6 @@
  *
  *   npm run bench -- encryption [--rounds 3] [--sync everysec] [--only peers,clients]
  */
-import { randomBytes } from "node:crypto"
 import { parseArgs } from "node:util"
 import * as Processes from "./Processes.mjs"
 import * as Raftcache from "./Raftcache.mjs"
@@ -27,28 +26,23 @@ const LOADS = {
   "GET, pipelines of 16": { operation: "get", connections: 64, pipeline: 16, requests: 150_000 }
 }
 
-const environment = { RAFTCACHE_CLUSTER_SECRET: randomBytes(32).toString("hex") }
 const { caFile, issue } = Processes.authority(Processes.temporaryFolder())
 const { certFile, keyFile } = issue("node")
 
-const start = async (more, program, client = {}) => ({
-  cluster: await Raftcache.startCluster({ flags: { sync: flags.sync, ...more }, program }),
+const start = async (more, hasSecret, client = {}) => ({
+  cluster: await Raftcache.startCluster({ flags: { sync: flags.sync, ...more }, hasSecret }),
   client
 })
 
 const ENCRYPTED = {
-  peers: () => start({}, { environment }),
+  peers: () => start({}, true),
   // The harness finds the leader without TLS.
   clients: () =>
-    start(
-      { "tls-cert": certFile, "tls-key": keyFile, tls: "optional" },
-      { environment },
-      { caFile }
-    )
+    start({ "tls-cert": certFile, "tls-key": keyFile, tls: "optional" }, true, { caFile })
 }
 
 const names = flags.only.split(",")
-const variants = [await start({}, {})]
+const variants = [await start({}, false)]
 for (const name of names) variants.push(await ENCRYPTED[name]())
 
 /** The rate at the leader, and the processor time of all three nodes. */
