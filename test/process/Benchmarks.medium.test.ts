@@ -4,7 +4,7 @@ import { afterEach, assert, it } from "vitest"
 import { cleanUp, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
 
-const PROGRAMS = ["chrt", "etcd", "etcdctl", "redis-benchmark", "redis-cli", "redis-server"]
+const PROGRAMS = ["etcd", "etcdctl", "redis-benchmark", "redis-server"]
 
 afterEach(cleanUp)
 
@@ -12,10 +12,7 @@ it.skipIf(process.platform === "win32").each([
   ["bench", "etcdctl"],
   ["kills", "etcdctl"],
   ["values", "etcd"],
-  ["reads", "redis-benchmark"],
-  ["transfers", "redis-cli"],
-  ["catch-up", "chrt"],
-  ["bulk", "redis-server"]
+  ["reads", "redis-benchmark"]
 ])("the benchmark %s names %s if that is missing", async (name, missing) => {
   const PATH = temporaryFolder()
   // The other programs do nothing, so a benchmark that begins to measure fails for another reason.

@@ -10,7 +10,7 @@ const PROJECT = ["src", "package.json", "package-lock.json"]
 const TESTS = [
   "Commits.mjs",
   "effect",
-  "entryPoints",
+  "entrypoints",
   "Installed.ts",
   "kv",
   "live",
