@@ -12,8 +12,12 @@ import * as Scenarios from "./Scenarios.ts"
 /** The reports of the first seeds. */
 const reports = Array.from({ length: runs(40) }, (_, at) => Simulation.simulate({ seed: at + 1 }))
 
-/** The shortest of these runs. */
-const short = reports.reduce((one, other) => other.events < one.events ? other : one)
+const isServed = ({ ackedReads, ackedWrites }: Report): boolean => ackedReads + ackedWrites > 0
+
+/** The shortest of these runs that has served a request. */
+const short = reports.filter(isServed).reduce((one, other) =>
+  other.events < one.events ? other : one
+)
 
 const { seed } = short.scenario
 
@@ -26,9 +30,14 @@ const figures = (report: Report) => ({
 
 describe("the run of a seed", () => {
   it("violates no invariant, and acknowledges requests", () => {
-    for (const { ackedReads, ackedWrites, scenario, violation } of reports) {
+    for (const { scenario, violation } of reports) {
       assert.isUndefined(violation, `seed ${scenario.seed}: ${violation?.message}`)
-      assert.isAbove(ackedReads + ackedWrites, 0)
+    }
+    // The first election needs all founders. If one is lost before it, no majority can ever form,
+    // and the run ends without a phase that is free of faults.
+    for (const { scenario } of reports.filter((report) => !isServed(report))) {
+      const { trace } = Simulation.simulate({ seed: scenario.seed, record: "everything" })
+      assert.isFalse(trace.some(({ _tag }) => _tag === "Phase"), `seed ${scenario.seed}`)
     }
     assert.isAbove(
       reports.filter(({ ackedWrites }) => ackedWrites > 10).length,
