@@ -446,6 +446,25 @@ const isAbortedByBits = (turns: ReadonlyArray<Turn>, ours: Reply.Reply): boolean
     named("setbit", "bitfield").some(([, key]) => watched.includes(key!))
 }
 
+/** Here, a value beyond its limit aborts a whole transaction. In Redis, only its command fails. */
+const isAbortedByLimit = (ours: Reply.Reply, theirs: Reply.Reply): boolean =>
+  theirs.items.some(({ text }) =>
+    /^ERR (bit offset|string exceeds)/.test(text) &&
+    ours.text === `EXECABORT Transaction discarded because of: ${text.slice("ERR ".length)}`
+  )
+
+/** An XREADGROUP that finds nothing creates its consumer here, as in Redis 7.2, but not in 7.0. */
+const hasEmptyPoll = (turns: ReadonlyArray<Turn>, ours: Heard): boolean =>
+  turns.some(({ words }, at) =>
+    nameOf(words) === "xreadgroup" && ["*-1\r\n", "_\r\n"].includes(ours.replies[at]!.raw)
+  )
+
+const showsConsumers = (words: Words): boolean =>
+  /^(xgroup createconsumer|xinfo)\b/i.test(words.join(" "))
+
+const isConsumerEvent = (words: Words): boolean =>
+  words.some((word) => /xgroup-(create|del)consumer$/.test(word))
+
 const isMiss = ([channel, message]: Words): boolean =>
   message === "keymiss" || channel?.endsWith(":keymiss") === true
 
@@ -459,13 +478,20 @@ export const find = (
   theirs: Heard
 ): number | undefined => {
   const queues = new Map<number, Array<Words>>()
+  // A lone client sends one pipeline. Its polls arrive before their groups exist, and record nothing.
+  const hasSeveralClients = turns.some(({ client }) => client !== turns[0]!.client)
+  const hasExtraConsumer = hasSeveralClients && hasEmptyPoll(turns, ours)
   for (const [at, { client, words }] of turns.entries()) {
     const [our, their] = [ours.replies[at]!, theirs.replies[at]!]
     const queue = queues.get(client) ?? []
     const agreed = isSame(words, our, their) ||
       (nameOf(words) === "exec" && isSameOfAll(queue, our, their))
     // After that, the servers have different data.
-    if (!agreed) return isAbortedByBits(turns.slice(0, at + 1), our) ? undefined : at
+    if (!agreed) {
+      const isOfConsumer = hasExtraConsumer && [words, ...queue].some(showsConsumers)
+      const isAborted = isAbortedByLimit(our, their) || isAbortedByBits(turns.slice(0, at + 1), our)
+      return isOfConsumer || isAborted ? undefined : at
+    }
     if (their.raw === QUEUED) queues.set(client, [...queue, words])
     else if (["discard", "exec", "reset"].includes(nameOf(words))) queues.delete(client)
   }
@@ -475,7 +501,8 @@ export const find = (
   const said = ({ pushes, told }: Heard) =>
     JSON.stringify({
       pushes,
-      told: told.filter((words) => (showsMisses && !isSorting) || !isMiss(words)),
+      told: told.filter((words) => (showsMisses && !isSorting) || !isMiss(words))
+        .filter((words) => !(hasExtraConsumer && isConsumerEvent(words))),
       misses: showsMisses && told.filter(isMiss).map(String).sort()
     })
   return said(ours) === said(theirs) ? undefined : turns.length
