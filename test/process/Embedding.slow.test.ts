@@ -85,7 +85,7 @@ describe("the README", () => {
   it("has commands that start three servers, which share their keys", async () => {
     const ports = await freePorts(6)
     const text = [7101, 7102, 7103, 6379, 6380, 6381].reduce(
-      (all, port, at) => all.replace(`:${port}`, `:${ports[at]}`),
+      (all, port, at) => all.replaceAll(`:${port}`, `:${ports[at]}`),
       textOf("README.md")
     )
     const [, peers] = /^\$ P=(.*)$/m.exec(text)!

@@ -65,7 +65,7 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
     rmSync(join(cwd, "src/main.ts"))
     write("src/cli/Unused.ts", "export const a = () => {", "  // Why.", "", "  return 1", "}")
     write(
-      "src/promise/node/Used.ts",
+      "src/promise/embedded/Used.ts",
       "const LIMIT = 5",
       "export const used = (count: number) => {",
       "  if (count > LIMIT) return 0",
@@ -77,15 +77,15 @@ describe("npm run unchanged", { timeout: 300_000 }, () => {
       "}"
     )
     edit(KEYS, DELETED, `used(1) && ${DELETED}`)
-    edit(KEYS, "import", `import { used } from "../promise/node/Used.js"\nimport`)
+    edit(KEYS, "import", `import { used } from "../../promise/embedded/Used.ts"\nimport`)
     edit("src/promise/embedded/index.ts", "export", "export const LAZY = Date.now()\nexport")
     const { status, stderr, stdout } = await unchanged("HEAD", "--only", "calls with promises")
     expect(stdout.trimEnd().split(/\n */).slice(1)).toEqual([
       "No run has executed these new or changed lines of the working tree:",
       "src/cli/Unused.ts:1-5",
-      "src/promise/node/Used.ts:1",
-      "src/promise/node/Used.ts:3",
-      "src/promise/node/Used.ts:6-8",
+      "src/promise/embedded/Used.ts:1",
+      "src/promise/embedded/Used.ts:3",
+      "src/promise/embedded/Used.ts:6-8",
       placeOf("src/promise/embedded/index.ts", "LAZY"),
       "No run has executed these removed or changed lines of HEAD:",
       removed,
