@@ -59,12 +59,14 @@ export const mutants: ReadonlyArray<Mutant> = [
     title: "A loaded snapshot is merged with the old state",
     source: "analysis",
     file: "kv/store/StoreSnapshot.ts",
-    find: `  const loading = new Loading(self)
+    find: `  self.unload()
+  const loading = new Loading(self)
 `,
     replace: `  const loading = new Loading(self)
   for (const { expiresAtMillis, name, revision, usage, value } of self.keys.all()) {
     loading.keys.get(0)!.set(name, value, { expiresAtMillis, revision, usage })
   }
+  self.unload()
 `
   },
   {
