@@ -251,7 +251,7 @@ describe("failures behind the proxy", () => {
     await Promise.all(ring.clusters[0].nodes.map((node) => node.end("SIGKILL")))
     await setAll(source, "imported")
     expect((await program.ended).code).toBe(1)
-    expect(program.output).toMatch(/the proxy has lost a write/)
+    expect(program.output).toMatch(/the proxy has lost a write.* with --replace/)
     const replies = await setAll(client, "new")
     expect(KEYS.filter((_, at) => replies[at] === "OK").toSorted()).toEqual(before[1])
     await ring.heal()

@@ -28,7 +28,7 @@ const NO_INFO = "The nodes refuse INFO, which tells whether they have keys and w
 const has = (count: number, what: string, flush: string): string | false =>
   count > 0 &&
   `The target has ${count} ${what}, and the import would overwrite those with the same names. ` +
-    `Check --at, and empty the target with ${flush}, or add --replace.`
+    `Check --at. Then add --replace, or use ${flush} if nobody needs any of the target's ${what}.`
 
 const countLibraries = (server: Server): Effect.Effect<number, CommandError> =>
   Effect.map(

@@ -55,8 +55,8 @@ const through = (proxy: Server): Server => {
         const doubt = replies.find(isInDoubt)
         return doubt === undefined ? Effect.void : new CommandError({
           message: `the proxy has lost a write (${doubt.message}). When all nodes of the new ` +
-            "clusters are healthy, empty each cluster with FLUSHALL, and begin all imports " +
-            "again"
+            "clusters are healthy, repeat all imports with --replace. That keeps the keys which " +
+            "the source has deleted meanwhile: see docs/scaling.md"
         })
       }),
     // All clients share the proxy's connections, so SELECT must never be sent.
