@@ -3,6 +3,7 @@ import { once } from "node:events"
 import * as Net from "node:net"
 import { join } from "node:path"
 import * as Processes from "./Processes.mjs"
+import { SECRET } from "./Raftcache.mjs"
 
 export const TRIP_MILLIS = 40
 export const IDS = ["n1", "n2", "n3"]
@@ -38,7 +39,9 @@ export const startNodes = async (folder, sync) => {
       "election-timeout": 3_000,
       sync
     })
-    return new Processes.Node(id, ports[IDS.length + at], join(folder, id), flags)
+    return new Processes.Node(id, ports[IDS.length + at], join(folder, id), flags, {
+      environment: { RAFTCACHE_CLUSTER_SECRET: SECRET }
+    })
   })
   await Promise.all(nodes.map((node) => node.start()))
   await Promise.all(nodes.map((node) => node.raised()))

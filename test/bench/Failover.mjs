@@ -75,7 +75,7 @@ const ioredisAtLeader = async ({ nodes }) => {
 }
 
 const embedded = async () => {
-  const { followers, leader } = await Processes.startEmbedded("promise", {})
+  const { followers, leader } = await Raftcache.startEmbedded("promise")
   const write = () =>
     followers[0].ask("each", { operation: "set", keys: ["failover"] }).then(() => true)
   const millis = await timeToWrite(write, () => leader.program.signal("SIGKILL"))

@@ -102,6 +102,8 @@ export const startCluster = async ({ flags, hasSecret = true, program, ...option
   return cluster
 }
 
+export const startEmbedded = (api) => Processes.startEmbedded(api, { secret: SECRET })
+
 /** Requests per second, and latencies in milliseconds. With `caFile`, the clients use TLS. */
 export const load = async (options) => {
   const { connections, keys, operation, pipeline = 1, port, requests, valueBytes } = options

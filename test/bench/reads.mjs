@@ -57,7 +57,7 @@ const beside = async (members, pace, measured) => {
 
 /** Yields the name of each row, what was measured, and what it is compared with. */
 async function* embedded(api) {
-  const { followers, leader } = await Processes.startEmbedded(api, {})
+  const { followers, leader } = await Raftcache.startEmbedded(api)
   const [reader, writer] = followers
   await leader.ask("fill", { ...GET, operation: "set" })
   await leader.ask("fill", { ...GET, operation: "setUser" })
