@@ -1,6 +1,6 @@
 /**
  * Data folders of released versions (test/folders, one cluster for each commit that
- * docs/upgrades.md lists under "Releases"). This version must open them and find all data.
+ * docs/reference/upgrades.md lists). This version must open them and find all data.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { cpSync, readFileSync } from "node:fs"
