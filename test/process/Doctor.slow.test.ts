@@ -203,6 +203,8 @@ describe("raftcache doctor", () => {
     assert.include(await fill(), "out of memory")
     assert.strictEqual((await says(node, /out of memory/)).code, 1)
     await node.program.said(/ERROR.*out of memory/)
+    // Another policy would evict sessions.
+    assert.notMatch(node.program.output, /ERROR.*out of memory.*policy/)
   })
 
   it("finds all well after a failover and a rolling restart, which log no error", async () => {
