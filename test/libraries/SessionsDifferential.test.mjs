@@ -258,9 +258,12 @@ it.each([1, 6])(
   }
 )
 
+/** The first test that needs the release installs its packages, and builds it. */
+const BUILD_MILLIS = 600_000
+
 it("an instance of the last release shares a session with one of this version", async (context) => {
   const released = (await ReleasedProgram.build(context)).load("raftcache/session")
   const { cache } = await link()
   const stores = [new released.SessionStore(await cache()), new SessionStore(await cache())]
   for (const each of [stores, stores.toReversed()]) expect(await burst(each, 20)).toEqual([200, 20])
-})
+}, BUILD_MILLIS)
