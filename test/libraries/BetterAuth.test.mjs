@@ -77,3 +77,10 @@ it("shares a rate limit between the instances", async () => {
   const counts = Object.groupBy(responses, ({ status }) => status)
   expect([counts[200].length, counts[429].length]).toEqual([5, 15])
 })
+
+it("keeps a value without a TTL, and none whose TTL has already run out", async () => {
+  const storage = storageOf((await open("ttls:")).one.cache)
+  await storage.set("lasting", "value")
+  await storage.set("over", "value", 0)
+  expect([await storage.get("lasting"), await storage.get("over")]).toEqual(["value", null])
+})
