@@ -90,7 +90,8 @@ it.effect("the commands that a script is said not to have are refused there", ()
   }))
 
 it("every message that troubleshooting quotes is in the source", () => {
-  const source = filesIn("src", ".ts").map(read).join("").replace(/["`']\s*\+\s*["`']/g, "")
+  const files = [...filesIn("src", ".ts"), "scripts/effect-check.mjs"]
+  const source = files.map(read).join("").replace(/["`']\s*\+\s*["`']/g, "")
   const quoted = [...read("docs/troubleshooting.md").matchAll(/^\| (`.*?) \|/gm)]
     .flatMap(([, cell]) => [...cell!.matchAll(/`([^`]*)`/g)])
     .flatMap(([, quote]) => quote!.split("...").map((part) => part.trim()))
