@@ -96,8 +96,14 @@ export const findPlantedBugs = (seeds: number): void => {
 
   it.each([
     ["a session is saved whole", "index", "merge(stored, changed, saved)", "saved", /is lost/],
-    ["a near cache delays a logout", "Line", `{ reads: "linearizable" }`, "{}", /is back|is lost/],
-    ["a save has no condition", "Line", `"IFEQ", value, `, "", /is back|is lost/]
+    [
+      "a near cache delays a logout",
+      "SessionQueue",
+      `{ reads: "linearizable" }`,
+      "{}",
+      /is back|is lost/
+    ],
+    ["a save has no condition", "SessionQueue", `"IFEQ", value, `, "", /is back|is lost/]
   ])("finds in the session store: %s", async (_, file, find, replace, message) => {
     const { SessionStore: Made } = await planted(
       "session/index.ts",
