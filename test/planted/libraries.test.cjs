@@ -47,15 +47,20 @@ const nodeRedis = async (library, url) => {
   )
 }
 
-const takesJobs = ({ Queue, Worker }) => async (cluster) => {
-  const connection = { host: "127.0.0.1", port: 6379 }
+const ADDRESS = { host: "127.0.0.1", port: 6379 }
+
+/** BullMQ's bug 4585 was not seen with ioredis 6, so its worker gets a client of ioredis 5. */
+const ioredis5 = () =>
+  quiet(new (require("ioredis-5.11.1"))({ ...ADDRESS, maxRetriesPerRequest: null }))
+
+const takesJobs = (connect) => ({ Queue, Worker }) => async (cluster) => {
   let isDone = false
   await cluster.on(
     "worker",
-    () => quiet(new Worker("q", async () => isDone = true, { connection }))
+    () => quiet(new Worker("q", async () => isDone = true, { connection: connect() }))
   )
   await weather(cluster)
-  await quiet(new Queue("q", { connection })).add("last", {})
+  await quiet(new Queue("q", { connection: ADDRESS })).add("last", {})
   for (let seconds = 0; seconds < 70; seconds++) if (!isDone) await cluster.sleep("1s")
   assert(isDone, "the worker takes no jobs")
 }
@@ -80,8 +85,8 @@ const staysSubscribed = (library) => async (cluster) => {
 
 /** The report, the package that has the bug, its newest version, and the test. */
 const BUGS = [
-  ["BullMQ 4585", "bullmq-6.1.2", "bullmq", takesJobs],
-  ["BullMQ 2466", "bullmq-5.7.13", "bullmq", takesJobs],
+  ["BullMQ 4585", "bullmq-6.1.2", "bullmq", takesJobs(ioredis5)],
+  ["BullMQ 2466", "bullmq-5.7.13", "bullmq", takesJobs(() => ADDRESS)],
   ["ioredis 1718", "ioredis-5.3.0", "ioredis", ioredis({ maxRetriesPerRequest: null }, set)],
   [
     "ioredis 2099",
