@@ -271,12 +271,7 @@ const drawReceive = (rng: Rng, state: State): Event => {
   const message = drawMessage(rng, state)
   if (rng.chance(0.7)) return { _tag: "Receive", from, message }
   const sender = rng.chance(0.95) ? from : rng.pick(garbage)
-  return {
-    _tag: "Receive",
-    // A vote for NaN would differ from itself.
-    from: (Number.isNaN(sender) ? "NaN" : sender) as NodeId,
-    message: spoil(rng, message) as Message
-  }
+  return { _tag: "Receive", from: sender as NodeId, message: spoil(rng, message) as Message }
 }
 
 const drawRead = (rng: Rng, ref: number): Event => ({
