@@ -262,8 +262,11 @@ it.each([1, 6])(
 const BUILD_MILLIS = 600_000
 
 it("an instance of the last release shares a session with one of this version", async (context) => {
-  const released = (await ReleasedProgram.build(context)).load("raftcache/session")
-  const { cache } = await link()
-  const stores = [new released.SessionStore(await cache()), new SessionStore(await cache())]
+  const { load } = await ReleasedProgram.build(context)
+  const released = { ...load("raftcache/promise"), ...load("raftcache/session") }
+  const { cache, url } = await link()
+  // An adapter accepts only a cache of its own version.
+  const old = closing(await released.connect({ at: url, requestTimeout: "1m", log: () => {} }))
+  const stores = [new released.SessionStore(old), new SessionStore(await cache())]
   for (const each of [stores, stores.toReversed()]) expect(await burst(each, 20)).toEqual([200, 20])
 }, BUILD_MILLIS)
