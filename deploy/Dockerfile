@@ -1,6 +1,6 @@
 # Build it in the folder of the installed package, or in a clone after `npm run build`:
 #
-#   docker build --file deploy/Dockerfile --tag raftcache:0.13.0 .
+#   docker build --file deploy/Dockerfile --tag raftcache:0.14.0 .
 ARG BASE=docker.io/library/node:26-slim
 FROM $BASE
 

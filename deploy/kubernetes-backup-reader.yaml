@@ -16,7 +16,7 @@ spec:
     seccompProfile: { type: RuntimeDefault }
   containers:
     - name: reader
-      image: raftcache:0.13.0
+      image: raftcache:0.14.0
       command: [sleep, "3600"]
       securityContext:
         allowPrivilegeEscalation: false

@@ -36,7 +36,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: backup
-              image: raftcache:0.13.0
+              image: raftcache:0.14.0
               # Keeps the newest 14 backups. If the backup fails, no file is deleted.
               command:
                 - sh

@@ -80,7 +80,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: raftcache }
       containers:
         - name: raftcache
-          image: raftcache:0.13.0
+          image: raftcache:0.14.0
           args:
             - --id=$(POD)
             - --listen=$(POD).raftcache-peers:7101

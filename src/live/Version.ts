@@ -1,2 +1,2 @@
 /** The version of this package. A test checks that package.json states the same one. */
-export const VERSION = "0.13.0"
+export const VERSION = "0.14.0"

@@ -3,17 +3,14 @@ import { once } from "node:events"
 import { writeFileSync } from "node:fs"
 import { hostname } from "node:os"
 import { join } from "node:path"
-import { afterEach, expect, it, vi } from "vitest"
+import { afterEach, expect, it } from "vitest"
 import { connect } from "../../src/promise/index.ts"
 import { HASH, PASSWORD } from "../redis/acl/Guarded.ts"
 import type { Node, Options } from "./Cluster.ts"
 import { cleanUp, Cluster, temporaryFolder } from "./Cluster.ts"
 import { Program } from "./Program.ts"
-import * as ReleasedProgram from "./ReleasedProgram.ts"
 
 afterEach(cleanUp)
-
-const GENEROUS_TIMEOUTS = { timeout: 30_000, interval: 20 }
 
 interface Lock {
   readonly name: string
@@ -148,20 +145,4 @@ it("wrong arguments are refused", async () => {
     const reply = await leader.ask((client) => client.send("RAFT", "KEYS", cursor, ""))
     expect(JSON.stringify(reply)).toContain("whole number")
   }
-})
-
-it("a node of the last release is named as too old, but its holders are released", async (test) => {
-  const { main } = await ReleasedProgram.build(test)
-  const cluster = await Cluster.make({ size: 2 })
-  const [old, upgraded] = cluster.nodes as [Node, Node]
-  await Promise.all([old.start({ script: main }), upgraded.start()])
-  await cluster.agreed()
-  for (const command of ["keys", "locks"]) {
-    expect(await run(old, command))
-      .toEqual({ code: 1, output: expect.stringContaining("is older than 0.13.0") })
-  }
-  await using cache = await connectTo(old)
-  const { lost, token } = await cache.lease.acquire("report", { ttl: "1h" })
-  expect((await run(upgraded, "locks", "release", "report", `${token}`)).code).toBe(0)
-  await vi.waitFor(() => expect(lost.aborted).toBe(true), GENEROUS_TIMEOUTS)
 })

@@ -5,8 +5,11 @@ import type { TestContext } from "vitest"
 import * as Commits from "../Commits.mjs"
 import { skip } from "./Tool.ts"
 
-const COMMIT = "9fb5ae20"
-export const VERSION = "0.12.0"
+const COMMIT = "3d94a0af"
+export const VERSION = "0.13.0"
+
+/** The highest feature level of the release. */
+export const LEVEL = 11
 
 /**
  * Returns the folder of the release, its command, and a function that loads one of its entry points

@@ -38,7 +38,7 @@ const upgrade = async (context: TestContext): Promise<void> => {
       tags: () => ["all"]
     })
     await cache.setMany([["plain:a", "A"], ["plain:b", "B"]])
-    // Only a new client shares lookups and asks for dry runs, and only with a new node.
+    // The lookups share a request, and the write gets a dry run.
     const callTogether = async () => [
       ...await Promise.all(["a", "missing", "b"].map((name) => cache.get(`plain:${name}`))),
       await cache.setIfAbsent("plain:a", "other")
