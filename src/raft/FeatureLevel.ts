@@ -17,4 +17,4 @@ export const FIRST = 1
 export const BASELINE = 11
 
 /** The highest level that this version supports. */
-export const NEWEST = 11
+export const NEWEST = 12

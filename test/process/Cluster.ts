@@ -199,6 +199,17 @@ export class Node {
     await this.program.said(/members are now .*feature level (?!1\))/)
   }
 
+  /** The feature level that the node reports. */
+  async featureLevel(): Promise<number> {
+    const status = String(await this.ask((client) => client.send("RAFT", "STATUS")))
+    return Number(/feature_level,(\d+)/.exec(status)?.[1])
+  }
+
+  /** Resolves when the node reports this feature level. */
+  async reaches(level: number): Promise<void> {
+    await eventually(async () => await this.featureLevel() === level || undefined)
+  }
+
   /** Tells clients to expect a disconnection. Resolves when the process has ended by itself. */
   giveUp(): Promise<Program.Ending> {
     const { program } = this

@@ -15,7 +15,7 @@ const NEXT = NEWEST + 1
 const EDITS = [
   ["raft/FeatureLevel.ts", `NEWEST = ${NEWEST}`, `NEWEST = ${NEXT}`],
   ["wire/Handshake.ts", `VERSION_MAX = ${VERSION_MAX}`, `VERSION_MAX = ${VERSION_MAX + 1}`],
-  ["wire/Handshake.ts", "= [VERSION_MIN]", "= [VERSION_MIN, VERSION_MAX]"],
+  ["wire/Handshake.ts", ", VERSION_MAX]", `, ${VERSION_MAX}, VERSION_MAX]`],
   [
     "kv/types/string/commands/StringCommands.ts",
     `deletes the key.",\n    {`,
@@ -54,6 +54,7 @@ it(
     const refusal = new RegExp(`GETDEL needs feature level ${NEXT} .* n3 cannot execute`)
     assert.strictEqual(await ask("SET", "k", "v"), "OK")
 
+    await n1.reaches(NEWEST)
     await restart(n1, next)
     await restart(n2, next)
     assert.match(JSON.stringify(await ask("GETDEL", "k")), refusal)

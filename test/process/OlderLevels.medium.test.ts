@@ -13,6 +13,7 @@
  * The expected replies are those of 0.11.0 on a copy of the folders.
  */
 import { afterEach, assert, describe, it } from "@effect/vitest"
+import { BASELINE, NEWEST } from "../../src/raft/FeatureLevel.ts"
 import { cleanUp } from "./Cluster.ts"
 import type { Held } from "./ReleasedFolders.ts"
 import { assertHolds, clusterOf } from "./ReleasedFolders.ts"
@@ -70,13 +71,14 @@ const seventh: Held = [
 
 afterEach(cleanUp)
 
-describe("the data folders of 0.11.0 open whole, reach level 11 and raise no alarm", () => {
+describe("the data folders of 0.11.0 open whole, reach their level and raise no alarm", () => {
   it.each([
-    [2, "an uncommitted tail", second],
-    [3, "a tail that must be truncated", third],
-    [4, "a dead learner", fourth],
-    [7, "a script without a verdict", seventh]
-  ])("at level %i, with %s", async (level, _, held) => {
+    [2, "an uncommitted tail", second, NEWEST],
+    [3, "a tail that must be truncated", third, NEWEST],
+    // The learner may return with the last release, so it holds the level back.
+    [4, "a dead learner", fourth, BASELINE],
+    [7, "a script without a verdict", seventh, NEWEST]
+  ])("at level %i, with %s", async (level, _, held, reached) => {
     const cluster = await clusterOf(`726266f5-level-${level}`)
     await cluster.complete()
     for (const node of cluster.nodes) {
@@ -86,7 +88,7 @@ describe("the data folders of 0.11.0 open whole, reach level 11 and raise no ala
       const ping = "redis.call('incr', 'pings') return redis.call('ping')"
       assert.strictEqual(await client.send("EVAL", ping, "0"), "PONG")
       await client.send("DEL", "pings")
-      assert.include(String(await client.send("RAFT", "STATUS")), "feature_level,11")
+      await node.reaches(reached)
     }
     await cluster.compare()
   })

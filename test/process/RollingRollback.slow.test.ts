@@ -1,4 +1,4 @@
-/** All nodes return to the last release, which has the feature level of this version. */
+/** All nodes return to the last release, at whose feature level the cluster was kept. */
 import { afterEach, assert, it } from "@effect/vitest"
 import { cleanUp, Cluster } from "./Cluster.ts"
 import { contentOf, someOfEachType } from "./Contents.ts"
@@ -17,7 +17,7 @@ it.for(["upgraded", "created"])(
   { timeout: LIMIT_MILLIS },
   async (origin, context) => {
     const { main: released } = await ReleasedProgram.build(context)
-    const cluster = await Cluster.make()
+    const cluster = await Cluster.make({ flags: ["--feature-level", `${ReleasedProgram.LEVEL}`] })
     for (const node of cluster.nodes) node.script = origin === "upgraded" ? released : undefined
     await cluster.complete()
     await cluster.nodes[0]!.raised()

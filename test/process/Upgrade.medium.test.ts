@@ -3,6 +3,7 @@ import { afterEach, assert, it } from "@effect/vitest"
 import type { TestContext } from "vitest"
 import { onTestFinished } from "vitest"
 import { connect } from "../../src/promise/index.ts"
+import { NEWEST } from "../../src/raft/FeatureLevel.ts"
 import type { Node } from "./Cluster.ts"
 import { cleanUp, Cluster } from "./Cluster.ts"
 import { contentOf, someOfEachType } from "./Contents.ts"
@@ -10,12 +11,15 @@ import { watchLocalReads } from "./LocalReads.ts"
 import * as ReleasedProgram from "./ReleasedProgram.ts"
 import { Load } from "./RollingLoad.ts"
 
+const { LEVEL } = ReleasedProgram
+
 const A_WHILE = 30
 
-/** The test starts nine processes. */
+/** The test starts up to ten processes. */
 const LIMIT_MILLIS = 300_000
 
-const upgrade = async (context: TestContext): Promise<void> => {
+/** With `isHeld`, the last node keeps the cluster at the feature level of the release. */
+const upgrade = async (isHeld: boolean, context: TestContext): Promise<void> => {
   const { load: loadOld, main: released } = await ReleasedProgram.build(context)
   const cluster = await Cluster.make()
   const [first, second, third] = cluster.nodes as [Node, Node, Node]
@@ -54,12 +58,12 @@ const upgrade = async (context: TestContext): Promise<void> => {
   const load = new Load(cluster)
   const localReads = watchLocalReads(cluster.nodes)
   onTestFinished(async () => void await localReads.stop())
-  const restart = async (node: Node, script: string | undefined) => {
+  const restart = async (node: Node, script: string | undefined, environment = {}) => {
     const before = await users[0]!.get()
     await load.more(A_WHILE)
     assert.deepStrictEqual(await node.end("SIGTERM"), { code: 0, signal: null })
     node.script = script
-    await node.start()
+    await node.start({ environment })
     await cluster.compare()
     // Each version gets what the other has stored, until the other invalidates it.
     let stored = before
@@ -74,7 +78,9 @@ const upgrade = async (context: TestContext): Promise<void> => {
   }
   await restart(first, undefined)
   await restart(first, released)
-  for (const node of [first, second, third]) await restart(node, undefined)
+  for (const node of [first, second]) await restart(node, undefined)
+  await restart(third, undefined, isHeld ? { RAFTCACHE_FEATURE_LEVEL: `${LEVEL}` } : {})
+  for (const node of cluster.nodes) await node.reaches(isHeld ? LEVEL : NEWEST)
 
   await load.more(A_WHILE)
   // The load's clients repeat a write whose reply is lost, so they would count twice after a kill.
@@ -82,6 +88,12 @@ const upgrade = async (context: TestContext): Promise<void> => {
   const leader = await cluster.agreed()
   await leader.end("SIGKILL")
   leader.script = released
+  if (!isHeld) {
+    const refused = leader.launch()
+    assert.strictEqual((await refused.ended).code, 1)
+    assert.include(refused.output, `is at feature level ${NEWEST}`)
+    leader.script = undefined
+  }
   await leader.start()
   await cluster.agreed()
   const { outdated, reads } = await localReads.stop()
@@ -95,8 +107,9 @@ const upgrade = async (context: TestContext): Promise<void> => {
 
 afterEach(cleanUp)
 
-it(
-  "a rolling upgrade from the last release loses no write, and shows no outdated value",
-  upgrade,
-  LIMIT_MILLIS
+it.for([["rises", false], ["is held back", true]] as const)(
+  "a rolling upgrade from the last release loses no write, and shows no outdated value, if the " +
+    "feature level %s",
+  { timeout: LIMIT_MILLIS },
+  ([, isHeld], context) => upgrade(isHeld, context)
 )

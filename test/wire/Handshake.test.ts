@@ -157,3 +157,16 @@ describe("a handshake", () => {
     assert.strictEqual(reason(Handshake.examineHello(short, atN2)), "NoHandshake")
   })
 })
+
+describe("the protocol version", () => {
+  it("tells which feature level a peer supports", () => {
+    assert.deepStrictEqual([13, 14].map(Handshake.featureLevelOf), [11, 12])
+  })
+
+  it("is limited by the node's highest feature level, and by that of the cluster", () => {
+    assert.deepStrictEqual(Handshake.versionsFor(1), { min: 13, max: 14 })
+    assert.deepStrictEqual(Handshake.versionsFor(11), { min: 13, max: 14 })
+    assert.deepStrictEqual(Handshake.versionsFor(11, 11), { min: 13, max: 13 })
+    assert.deepStrictEqual(Handshake.versionsFor(12), { min: 14, max: 14 })
+  })
+})
