@@ -19,6 +19,8 @@ const DEFECTS = {
     ({ ...cache.messages.channel(name), publish: async () => {} }) } }`,
   "ignores invalidations": `{ cached: (options) =>
     ({ ...cache.cached(options), invalidate: async () => {} }) }`,
+  "clears all pages": `{ cached: (options) => ({ ...cache.cached(options), invalidate: (id) =>
+    cache.cached(options).invalidate(id).then(() => cache.delete("page:home")) }) }`,
   "grants a lock twice":
     `{ lease: { ...cache.lease, acquireIfFree: async () => ({ release() {} }) } }`,
   "misses messages": `{ command: (words) =>
@@ -84,6 +86,7 @@ it.each(
     ["subscriber", "drops messages", ["lost messages"]],
     ["cached", "none", []],
     ["cached", "ignores invalidations", ["wrong values"]],
+    ["cached, nested page", "ignores invalidations", ["wrong values"]],
     ["lock", "grants a lock twice", ["wrong values"]],
     ["script poller", "none", []],
     ["list poller", "misses messages", ["wrong values"]],
@@ -96,6 +99,15 @@ it.each(
 )("the %s, with the defect \"%s\", reports %j", async (program, defect, harms) => {
   const figures = await run("follower: frozen 0.2 s", `connect: ${program}`, defect)
   expect(HARMS.filter((harm) => figures[harm]! > 0)).toEqual(harms)
+})
+
+it("the nested page counts the loads that the changes of other rows cause", async () => {
+  const page = (defect: keyof typeof DEFECTS) =>
+    run("follower: frozen 0.2 s", "connect: cached, nested page", defect)
+  expect((await page("none"))["loads"]).toBe(1)
+  const figures = await page("clears all pages")
+  expect(figures["loads"]).toBeGreaterThan(10)
+  expect(figures["wrong values"]).toBe(0)
 })
 
 it.each([

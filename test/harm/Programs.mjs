@@ -260,6 +260,64 @@ const getOrSet = inFrontOfSource((cache, load) => ({
   invalidate: (id) => cache.delete(`row:${id}`)
 }))
 
+const PAGE_ROWS = 200
+/** The interval of the changes of the page's own rows. */
+const PAGE_CHANGE_MILLIS = 2_500
+
+/**
+ * A cached page whose load reads its rows through another cache, which also has other rows. Another
+ * process changes those often, and one of the page's rows now and then. `loads` counts the loads of
+ * the page, except for the first one after each change of its own rows.
+ */
+const nestedPage = async ({ beside, other, run, tally }) => {
+  const [source, invalidated] = [Array(2 * PAGE_ROWS).fill(1), Array(2 * PAGE_ROWS).fill(1)]
+  let isLoadDue = false
+  const options = { ttl: "1h", onError: ignore }
+  const rowsOf = (cache) =>
+    cache.cached({
+      ...options,
+      prefix: "row:",
+      load: async (id) => {
+        const row = source[id]
+        await sleep(LOAD_MILLIS)
+        return row
+      }
+    })
+  await run(async ({ connect }) => {
+    const cache = await connect()
+    const rows = rowsOf(cache)
+    const load = () => {
+      tally.add("loads", !isLoadDue)
+      isLoadDue = false
+      return Promise.all(Array.from({ length: PAGE_ROWS }, (_, id) => rows.get(id)))
+    }
+    const pages = cache.cached({ ...options, prefix: "page:", load })
+    await pages.get("home")
+    tally.every(CALL_MILLIS, async () => {
+      const least = [...invalidated]
+      const result = await tally.call(() => pages.get("home"))
+      if (result === undefined) return
+      tally.add("wrong values", result.value.some((row, id) => !(row >= least[id])))
+    })
+  })
+  const rows = rowsOf(other)
+  const change = async (id) => {
+    const row = ++source[id]
+    await rows.invalidate(id)
+    invalidated[id] = Math.max(invalidated[id], row)
+  }
+  beside(CALL_MILLIS, async (number) => {
+    const id = PAGE_ROWS + number % PAGE_ROWS
+    await rows.get(id)
+    await change(id)
+  })
+  beside(PAGE_CHANGE_MILLIS, (number) => {
+    isLoadDue = true
+    // The ids come from all parts of the page.
+    return change(67 * number % PAGE_ROWS)
+  })
+}
+
 /** A lost lock counts as a failed call. Two holders at once count as a wrong value. */
 const lock = async ({ beside, other, run, tally }) => {
   let lease
@@ -329,6 +387,7 @@ export const PROGRAMS = {
   }),
   "connect: cached, staleFor": cached({ staleFor: "1h" }),
   "connect: cached, staleFor, deadline": cached({ staleFor: "1h" }, 2_000),
+  "connect: cached, nested page": nestedPage,
   "connect: getOrSet": getOrSet,
   "connect: lock": lock,
   "connect: script": script(false),
