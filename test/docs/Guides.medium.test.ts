@@ -10,7 +10,10 @@ import { filesIn, read } from "./Markdown.ts"
 const WITH_OUTPUT = /```js\n(\/\/ \w+\.mjs\n[^]*?)```\n\n```text\n([^]*?)```/g
 const WITH_EFFECT = /## With Effect\n[^]*?```js\n([^]*?)```/
 
-const guides = filesIn("docs/guides", ".md").filter((page) => !page.endsWith("/effect.md"))
+/** These have tests of their own, such as test/libraries/Relay.test.mjs. */
+const TESTED_ELSEWHERE = /\/(effect|invalidate-from-the-database)\.md$/
+
+const guides = filesIn("docs/guides", ".md").filter((page) => !TESTED_ELSEWHERE.test(page))
 
 const partsOf = (page: string, pattern: RegExp) =>
   pattern.exec(read(page)) ?? assert.fail(`${page} has no example like ${pattern}`)
