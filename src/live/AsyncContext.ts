@@ -11,7 +11,10 @@ import { AsyncResource } from "node:async_hooks"
 
 export { AsyncLocalStorage } from "node:async_hooks"
 
-const capture = (): AsyncResource => new AsyncResource("raftcache", { requireManualDestroy: true })
+/**
+ * Libraries on `async_hooks` keep a context until the collector reports the end of its resource.
+ */
+const capture = (): AsyncResource => new AsyncResource("raftcache")
 
 /**
  * Node.js has no function that leaves all contexts, and this module may be loaded while a request
@@ -36,6 +39,28 @@ export const current = (): <A>(work: () => A) => A => {
 
 /** Calls `start` in nobody's context, which its timers and sockets then inherit. */
 export const detached = <A>(start: () => A): A => nobody.runInAsyncScope(start)
+
+let due: Array<() => void> = []
+let wake: () => void
+
+/** The continuation of a promise runs in the context in which it was added, not resolved. */
+const awaitWork = (): void =>
+  void new Promise<void>((resolve) => wake = resolve).then(() => {
+    const all = due
+    due = []
+    awaitWork()
+    for (const start of all) start()
+  })
+detached(awaitWork)
+
+/**
+ * Like `detached`, in a microtask, and also for libraries on `async_hooks`, such as cls-hooked.
+ * They leave no context for a resource that has none, so their context ends only with the caller's
+ * stack.
+ */
+export const soonDetached = (start: () => void): void => {
+  if (due.push(start) === 1) wake()
+}
 
 /**
  * Builds a layer in nobody's context, in a fiber that can be interrupted even if the builder
