@@ -50,7 +50,7 @@ export const rows: ReadonlyArray<Row> = [
   {
     keys: [1, -1, 1],
     Read: "exists:-2 mget:-2 pfcount:-2 sdiff:-2 sinter:-2 sunion:-2 touch:-2",
-    Write: "del:-2 pfmerge:-2 sdiffstore:-3 sinterstore:-3 sunionstore:-3 unlink:-2"
+    Write: "del:-2 invalidate:-2 pfmerge:-2 sdiffstore:-3 sinterstore:-3 sunionstore:-3 unlink:-2"
   },
   { keys: [1, -1, 2], Write: "mset:-3 msetnx:-3" },
   { movableKeys: { _tag: "Counted", index: 1, step: 2 }, Write: "msetex:-4" },

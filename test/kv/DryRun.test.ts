@@ -52,7 +52,8 @@ const twinWith = ({ layout, writes }: Value, moment: Moment): Twin => {
   for (const request of LOADING) twin.apply(entryOf(request), NEWEST)
   // After a copy, the next write of any value would copy it, so `k0` is written last.
   const copying = ["copy", "k1", "k0", "db", "1"]
-  for (const request of [...writes("k1"), copying, ...writes("k0"), ...timing]) {
+  const cached = ["set", "value", `[1,"json",0,null]\n1`]
+  for (const request of [cached, ...writes("k1"), copying, ...writes("k0"), ...timing]) {
     twin.apply(entryOf(request), NEWEST)
   }
   twin.store.timeMillis += moment.backlogMillis ?? 0

@@ -16,6 +16,8 @@ import type { Shown } from "./types/Replica.ts"
 
 const PUT = { _tag: "Call", words: Command.words("set", "k", "v") } as const
 
+const REFILL = { ...FILL, _tag: "Refill", token: 1 } as const
+
 const isUnknownBelow = (level: number, command: Command.Command, reply: Shown): Rule => ({
   levels: [level - 1, level],
   run: (replica) => replica.apply(command),
@@ -66,7 +68,21 @@ const ENTRIES: Record<string, Rule> = {
     10,
     { _tag: "YieldClaims", process: 1, numbers: [1] },
     "OK"
-  )
+  ),
+  "INVALIDATE is unknown": isUnknownBelow(12, {
+    _tag: "Call",
+    words: Command.words("invalidate", "k")
+  }, 0),
+  "Refill is unknown": isUnknownBelow(12, REFILL, LEASE_LOST),
+  "a batch with a Refill is unknown": isUnknownBelow(12, {
+    _tag: "Batch",
+    commands: [TAKE, REFILL]
+  }, [0, "OK", 12]),
+  "a batch does not name the level": {
+    levels: [11, 12],
+    run: (replica) => replica.apply({ _tag: "Batch", commands: [TAKE] }),
+    results: [[0], [0, 12]]
+  }
 }
 
 /** The commands that are unknown below each level. A name includes its subcommands. */

@@ -17,6 +17,9 @@ export const NOT_UNDERSTOOD = "ERR command not understood: it comes from a newer
 export const MALFORMED = "ERR the submitted command is malformed, or not one that a client may " +
   "send. Use connect() of the same version as the server"
 
+/** The reply of a node that lacks feature level 12. */
+const NO_INVALIDATE = "ERR unknown command 'invalidate'"
+
 const TOO_LARGE =
   /^ERR ((the|an) [\w ]+ ((is|are) longer|(has|would have|names) more) than|string exceeds max)/
 
@@ -33,6 +36,8 @@ export const tagOf = (text: string): Tag | undefined => {
   if (text.endsWith(OUT_OF_MEMORY)) return "OutOfMemory"
   if (text === LEASE_LOST) return "LeaseLost"
   if (text === DROPPED) return "Dropped"
-  if (text === NOT_UNDERSTOOD || text === MALFORMED) return "NotUnderstood"
+  if (text === NOT_UNDERSTOOD || text === MALFORMED || text === NO_INVALIDATE) {
+    return "NotUnderstood"
+  }
   return TOO_LARGE.test(text) ? "TooLarge" : undefined
 }

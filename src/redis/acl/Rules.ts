@@ -35,6 +35,8 @@ const commandsOf = (name: string): ReadonlyArray<RedisCommand> | string => {
       ? everyCommand.filter((command) => categoriesOf(command).includes(category))
       : "names no category. ACL CAT lists the categories"
   }
+  // A user who may delete a key may invalidate it.
+  if (name === "del") return everyCommand.filter((each) => /^(del|invalidate)$/.test(each.name))
   const found = everyCommand.find((command) => command.name === name)
   if (found !== undefined) return [found, ...found.subcommands ?? []]
   // Rules that were written for Redis often name commands that this server does not have.

@@ -125,7 +125,8 @@ export const inScript = (request: Request): Request => [
 ]
 
 export const ANY_TYPE = requestsIn(
-  `del k0, del none, del none k0, unlink k0, unlink none, renamenx k0 k1, renamenx k0 none,
+  `invalidate k0, invalidate none, invalidate raftcache:tag:a, invalidate value,
+  del k0, del none, del none k0, unlink k0, unlink none, renamenx k0 k1, renamenx k0 none,
   renamenx k0 k0, renamenx none k0, persist k0, persist none, ttl k0, pttl k0, expiretime k0,
   pexpiretime k0, exists k0 none, touch k0 none, type k0, dump k0, memory usage k0,
   object encoding k0, object encoding none, object refcount k0, object idletime k0, object freq k0,

@@ -8,6 +8,7 @@ import { LEASE_LOST, NOT_UNDERSTOOD } from "../../../src/contract/replies/ErrorT
 import { PREFIX } from "../../../src/contract/TagKeys.ts"
 import * as Footprint from "../../../src/kv/Footprint.ts"
 import * as LeaseSnapshot from "../../../src/kv/leases/LeaseSnapshot.ts"
+import { NEWEST } from "../../../src/raft/FeatureLevel.ts"
 import { ScriptReplica } from "../scripts/ScriptReplica.ts"
 
 const TAG = `${PREFIX}a` as Key
@@ -44,10 +45,15 @@ describe("a batch", () => {
     expect(replica.apply(batch(claim("a"), claim("b"), claim("b")))).toEqual([
       0,
       revision,
-      revision
+      revision,
+      NEWEST
     ])
     replica.send("DEL", TAG)
-    expect(replica.apply(batch(fill("a", 1, [TAG]), fill("b", 2)))).toEqual([LEASE_LOST, "OK"])
+    expect(replica.apply(batch(fill("a", 1, [TAG]), fill("b", 2)))).toEqual([
+      LEASE_LOST,
+      "OK",
+      NEWEST
+    ])
     expect([replica.send("EXISTS", "a"), replica.send("GET", "b")]).toEqual([0, "1"])
   })
 

@@ -86,9 +86,9 @@ describe("a fill", () => {
   it("with five tags mostly passes 1,000 deletions of others", () => {
     const deleted = new DeletedTags()
     const numbers = [...Array(1_000).keys()]
-    for (const at of numbers) deleted.add(`${PREFIX}shop:${at}` as Key, 1)
+    for (const at of numbers) deleted.add(`${PREFIX}shop:${at}` as Key, 1, 12)
     const isRefused = (at: number) =>
-      [..."abcde"].some((kind) => deleted.hasSince(`${PREFIX}${kind}:${at}` as Key, 1))
+      [..."abcde"].some((kind) => deleted.hasSince(`${PREFIX}${kind}:${at}` as Key, 1, 12))
     expect(numbers.filter(isRefused).length).toBeLessThan(100)
   })
 })

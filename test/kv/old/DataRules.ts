@@ -1,6 +1,9 @@
 /** The old rules for types of values, databases, claims and snapshots (OldEntries.test.ts). */
+import * as Command from "../../../src/contract/Command.ts"
+import type { Key } from "../../../src/contract/Key.ts"
 import { claimOf } from "../../../src/contract/LeaseNames.ts"
 import { LEASE_LOST } from "../../../src/contract/replies/ErrorTexts.ts"
+import * as TagKeys from "../../../src/contract/TagKeys.ts"
 import { EARLIEST_MILLIS, TimeReset } from "../../../src/kv/store/TimeReset.ts"
 import type { Rule } from "./Rule.ts"
 import { FILL, KEY, LONG, names, TAG } from "./Rule.ts"
@@ -88,9 +91,38 @@ export const DATA: Record<string, Rule> = {
     run: (replica) => {
       const token = replica.claim(1)
       replica.run(`del ${TAG}`)
-      return replica.store.leases.deletedTags.hasSince(TAG, token)
+      return replica.store.leases.deletedTags.hasSince(TAG, token, replica.featureLevel)
     },
     results: [false, true]
+  },
+  "the deletion of a tag leaves its wildcards": {
+    levels: [11, 12],
+    run: (replica) => {
+      replica.apply({ ...FILL, tags: [TagKeys.ANY], token: replica.claim(1) })
+      replica.run(`del ${TAG}`)
+      return replica.store.find(TagKeys.ANY) !== undefined
+    },
+    results: [true, false]
+  },
+  "implicit tags share their slots with other tags": {
+    levels: [11, 12],
+    run: (replica) => {
+      const token = replica.claim(1)
+      const words = Array.from({ length: 5_000 }, (_, at) => TagKeys.ofKey(`${at}` as Key))
+      replica.apply({ _tag: "Call", words: Command.words("del", ...words) })
+      const tags = Array.from({ length: 500 }, (_, at) => `${TAG}${at}` as Key)
+      return replica.apply({ ...FILL, tags, token })
+    },
+    results: [LEASE_LOST, "OK"]
+  },
+  "a claim cannot be filled with tags after the level of implicit tags is reached": {
+    levels: [11, 12],
+    run: (replica) => {
+      const token = replica.claim(1)
+      replica.featureLevel = 12
+      return replica.apply({ ...FILL, token })
+    },
+    results: [LEASE_LOST, "OK"]
   },
   "a claim cannot be filled with tags after the level is raised": {
     levels: [7, 8],

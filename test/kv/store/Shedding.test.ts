@@ -65,7 +65,7 @@ it("a new value is refused like one that was invalidated, and the rest of its ba
   ]
   const logged = leader.logged({ _tag: "Batch", commands })
   expect(Command.encode(logged).length).toBeLessThan(1_200)
-  expect(leader.apply(logged)).toEqual([LEASE_LOST, "OK", 0, "OK"])
+  expect(leader.apply(logged)).toEqual([LEASE_LOST, "OK", 0, "OK", leader.featureLevel])
   expect([leader.send("KEYS", "*"), leader.store.shedValues]).toEqual([["p:old"], 1])
 })
 
