@@ -73,9 +73,9 @@ export interface GetOrSet<D, A> {
    */
   readonly maxWait?: D | undefined
   /**
-   * Whether the caller is in a database transaction. It then gets stored values, but what it
-   * computes is neither shared nor stored. With Effect, the default finds the transactions of
-   * `effect/sql`.
+   * Whether the connection of the computation is in a database transaction. What it computes is
+   * then neither shared nor stored. It is asked at the call, and before and after the computation.
+   * The default finds the transactions of `databaseTransaction` and of `effect/sql`.
    */
   readonly inTransaction?: (() => boolean) | undefined
 }

@@ -21,6 +21,8 @@ const promise = async (place, options) => {
       rows: (prefix) => cache.collection(library.json(), { prefix }),
       counters: (prefix) => cache.collection(library.json(), { prefix }),
       cached: cache.cached,
+      nested: ({ load, ...given }) =>
+        cache.cached({ ...given, load: () => load().then(([row]) => row) }),
       channel: cache.messages.channel,
       hold: (name) => cache.lease.hold(name, () => {}),
       copy: (from, to) => cache.transaction((tx) => tx.set(to, tx.get(from)), { keys: [from] }),
@@ -65,6 +67,8 @@ const withEffect = async (place, options) => {
       counters: (prefix) => RaftCache.collection(struct({ n: number }), { prefix }),
       cached: (given) =>
         RaftCache.cached({ ...given, load: lifted(given.load), loadMany: lifted(given.loadMany) }),
+      nested: ({ load, ...given }) =>
+        RaftCache.cached({ ...given, load: () => Effect.map(load(), ([row]) => row) }),
       channel: Messages.channel,
       hold: (name) => Lease.hold(name, () => Effect.void),
       copy: (from, to) =>

@@ -176,6 +176,17 @@ function* ofManyKeys(redis, calls) {
     () => many.getMany(ids),
     () => redis.mset(ids.flatMap((id) => [`json${id}`, JSON.stringify(product(Number(id)))]))
   )
+  for (const count of [1, 10, 200]) {
+    const load = () => many.getMany(ids.slice(0, count))
+    const pages = calls.nested({ prefix: `page of ${count}:`, ttl: 3_600_000, load })
+    yield row(
+      `cached hit, has read ${count}`,
+      50,
+      async (nth) => JSON.parse(await redis.get(`json${nth % 50}`)),
+      (nth) => pages.get(nth % 50),
+      () => redis.mset(ids.flatMap((id) => [`json${id}`, JSON.stringify(product(Number(id)))]))
+    )
+  }
   const create = async () => {
     for (const prefix of keys(20, "big")) {
       await redis.mset(keys(10_000, `${prefix}:`).flatMap((key) => [key, "v"]))

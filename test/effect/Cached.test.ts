@@ -1,5 +1,5 @@
 /** What a loading cache adds for Effect 4 to that of `raftcache/promise`. */
-import { Context, Deferred, Effect, Fiber, Metric, Redacted, Schema } from "effect"
+import { Context, Deferred, Effect, Fiber, Metric, Option, Redacted, Schema } from "effect"
 import { expect, it } from "vitest"
 import { RaftCache } from "../../src/index.ts"
 
@@ -98,4 +98,58 @@ it("does not let a load wait for its own batch", () =>
           Effect.map(first.get(ids[0]!), (value) => new Map(ids.map((id) => [id, value!])))
       })
     expect(yield* first.getMany([1, 2])).toEqual(["alone", "alone"])
+  })))
+
+it.each(["own", "not found"])(
+  "gives Option.none() its %s tags",
+  (tag) =>
+    run(Effect.gen(function*() {
+      let row = Option.none<string>()
+      const users = RaftCache.cached({
+        prefix: "user:",
+        ttl: "1h",
+        schema: Schema.Option(Schema.String),
+        load: () => Effect.sync(() => row),
+        tags: () => ["own"],
+        notFoundTags: () => ["not found"]
+      })
+      yield* users.get(7)
+      row = Option.some("ann")
+      expect(yield* users.get(7)).toEqual(Option.none())
+      yield* RaftCache.invalidateTags([tag])
+      expect(yield* users.get(7)).toEqual(row)
+    }))
+)
+
+it("outdates a value with those that its load has read, also in a fork and in a transaction", () =>
+  run(Effect.gen(function*() {
+    let price = 5
+    const prices = RaftCache.cached({
+      prefix: "price:",
+      ttl: "1h",
+      load: () => Effect.sync(() => price)
+    })
+    const carts = RaftCache.cachedCalls({ prefix: "cart:", ttl: "1h" })
+    const cart = carts.get("ann", Effect.flatMap(Effect.forkChild(prices.get("tea")), Fiber.join))
+    const totals = [yield* prices.get("tea"), yield* cart]
+    price = 6
+    totals.push(yield* cart)
+    yield* Effect.exit(RaftCache.databaseTransaction(Effect.gen(function*() {
+      yield* prices.invalidate("tea")
+      totals.push(yield* cart)
+      return yield* Effect.interrupt
+    })))
+    expect([...totals, yield* cart]).toEqual([5, 5, 5, 6, 6])
+  })))
+
+it("refuses an inTransaction that returns an effect", () =>
+  run(Effect.gen(function*() {
+    const inTransaction = (() => Effect.succeed(false)) as never
+    const rows = RaftCache.cached({
+      prefix: "row:",
+      ttl: "1h",
+      load: Effect.succeed,
+      inTransaction
+    })
+    expect((yield* Effect.flip(rows.get(1)))._tag).toBe("Invalid")
   })))

@@ -6,8 +6,11 @@ import { SqliteClient } from "@effect/sql-sqlite-node"
 import { expect, it } from "@effect/vitest"
 import { Deferred, Effect, Fiber, Option } from "effect"
 import * as Reactivity from "effect/reactivity/Reactivity"
+import * as SqlClient from "effect/sql/SqlClient"
+import * as Statement from "effect/sql/Statement"
+import { subscribe, unsubscribe } from "node:diagnostics_channel"
 import { join } from "node:path"
-import { afterEach } from "vitest"
+import { afterEach, vi } from "vitest"
 import { Keys, RaftCache } from "../../src/index.ts"
 import { cleanUp, temporaryFolder } from "../process/Cluster.ts"
 
@@ -74,6 +77,13 @@ for (const [name, reader] of Object.entries(readers)) {
     }))
 }
 
+const TRACING: Record<string, Around> = {
+  "with spans": (self) => self,
+  "without spans": (self) => Effect.withTracerEnabled(self, false),
+  "without spans, but wrapped": (self) =>
+    RaftCache.databaseTransaction(Effect.withTracerEnabled(self, false))
+}
+
 const invalidations: Record<string, Use<unknown>> = {
   invalidate: ({ prices }) => prices.invalidate(1),
   invalidateMany: ({ prices }) => prices.invalidateMany([1, 2].values()),
@@ -84,6 +94,8 @@ const invalidations: Record<string, Use<unknown>> = {
     RaftCache.cachedCalls({ prefix: "p:", ttl: "1h" }).invalidate("1"),
   "one of many invalidations": ({ prices }) =>
     Effect.forEach([2, 1, 3], prices.invalidate, { concurrency: 3 }),
+  "an invalidation under a root span": ({ prices }) =>
+    Effect.withSpan(prices.invalidate(1), "audit", { root: true }),
   "an invalidation in a savepoint": ({ prices, sql }) => sql.withTransaction(prices.invalidate(1)),
   "an invalidation in the transaction of another database": ({ prices }) =>
     Effect.scoped(
@@ -92,16 +104,112 @@ const invalidations: Record<string, Use<unknown>> = {
 }
 
 for (const [name, invalidation] of Object.entries(invalidations)) {
-  test(`${name} is repeated after the commit`, (shop) =>
+  for (const [tracing, around] of Object.entries(TRACING)) {
+    test(`${name} applies to others after the commit, ${tracing}`, (shop) =>
+      Effect.gen(function*() {
+        const { change, outside, prices, sql } = shop
+        yield* prices.get(1)
+        const [, , own, other] = yield* around(sql.withTransaction(
+          Effect.all([change, invalidation(shop), prices.get(1), outside(prices.get(1))])
+        ))
+        expect(yield* Keys.size(name === "invalidateTags" ? "raftcache:tag:" : "p:")).toBe(0)
+        expect([own, other, yield* prices.get(1)]).toEqual(["6", "5", "6"])
+      }))
+  }
+
+  test(`${name} hides what another request stores before the commit`, (shop) =>
     Effect.gen(function*() {
       const { change, outside, prices, sql } = shop
-      yield* prices.get(1)
-      const [, , own, other] = yield* sql.withTransaction(
-        Effect.all([change, invalidation(shop), prices.get(1), outside(prices.get(1))])
+      const [, , , own] = yield* sql.withTransaction(
+        Effect.all([change, invalidation(shop), outside(prices.get(1)), prices.get(1)])
       )
-      expect([own, other, yield* prices.get(1)]).toEqual(["6", "5", "6"])
+      expect(own).toBe("6")
     }))
 }
+
+type Around = <A, E, R>(self: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+
+/** The ways in which `afterCommit` misses an invalidation. */
+const misses: Record<
+  string,
+  (shop: Shop, commit: Commit) => Effect.Effect<unknown, unknown, RaftCache.RaftCache>
+> = {
+  "in a fork that runs during the commit": ({ prices }, commit) =>
+    Effect.map(
+      Effect.forkDetach(Effect.andThen(Deferred.await(commit.begun), prices.invalidate(1))),
+      (fiber) => commit.before = Fiber.join(fiber)
+    ),
+  "in a savepoint that is rolled back": ({ prices }, { sql }) =>
+    Effect.ignore(sql.withTransaction(Effect.andThen(prices.invalidate(1), Effect.fail("no")))),
+  "before a commit whose reply is lost": ({ prices }, commit) =>
+    Effect.map(prices.invalidate(1), () => commit.after = Effect.die("the connection broke"))
+}
+
+interface Commit {
+  readonly begun: Deferred.Deferred<void>
+  sql: SqlClient.SqlClient
+  before: Effect.Effect<unknown, unknown>
+  after: Effect.Effect<void>
+}
+
+/** A client on the same connection, during whose COMMIT another request reads the price. */
+const withSlowCommit = ({ outside, prices, sql }: Shop) =>
+  Effect.gen(function*() {
+    const begun = yield* Deferred.make<void>()
+    const commit: Commit = { begun, sql, before: Effect.void, after: Effect.void }
+    commit.sql = yield* SqlClient.make({
+      acquirer: sql.reserve,
+      compiler: Statement.makeCompilerSqlite(),
+      spanAttributes: [],
+      driver: "sqlite",
+      commit: (connection) =>
+        Effect.gen(function*() {
+          yield* Deferred.succeed(begun, undefined)
+          yield* Effect.orDie(commit.before)
+          expect(yield* outside(prices.get(1))).toBe("5")
+          yield* connection.executeUnprepared("COMMIT", [], undefined)
+          yield* commit.after
+        })
+    }).pipe(Effect.provide(Reactivity.layer))
+    return commit
+  })
+
+for (const [name, miss] of Object.entries(misses)) {
+  for (const tracing of ["with spans", "without spans, but wrapped"]) {
+    test(`an invalidation ${name} follows the commit, ${tracing}`, (shop) =>
+      Effect.gen(function*() {
+        const commit = yield* withSlowCommit(shop)
+        const { sql } = commit
+        const body = Effect.andThen(sql`UPDATE price SET euros = '6'`, miss(shop, commit))
+        yield* Effect.exit(TRACING[tracing]!(sql.withTransaction(body)))
+        expect(yield* shop.prices.get(1)).toBe("6")
+      }))
+  }
+}
+
+test("the invalidations of a transaction and its savepoints are one write", ({ prices, sql }) =>
+  Effect.gen(function*() {
+    const started = vi.fn<(request: unknown) => void>()
+    subscribe("tracing:raftcache:command:start", started)
+    yield* sql.withTransaction(
+      Effect.forEach([1, 2, 3], (id) => sql.withTransaction(prices.invalidate(id)))
+    )
+    unsubscribe("tracing:raftcache:command:start", started)
+    expect(started.mock.calls.map(([request]) => request)).toMatchObject([{
+      command: "INVALIDATE"
+    }])
+  }))
+
+test("a transaction within that of another database invalidates at its own end", (shop) =>
+  Effect.scoped(Effect.gen(function*() {
+    const { change, outside, prices, sql } = shop
+    yield* prices.get(1)
+    const [, other] = yield* (yield* clientOf(":memory:")).withTransaction(Effect.all([
+      sql.withTransaction(Effect.andThen(change, prices.invalidate(1))),
+      outside(prices.get(1))
+    ]))
+    expect(other).toBe("6")
+  })))
 
 test("a transaction gets hits, and values are stored again after its commit", (shop) =>
   Effect.gen(function*() {

@@ -86,6 +86,7 @@ it.each(
     ["subscriber", "drops messages", ["lost messages"]],
     ["cached", "none", []],
     ["cached", "ignores invalidations", ["wrong values"]],
+    ["cached, nested page", "none", []],
     ["cached, nested page", "ignores invalidations", ["wrong values"]],
     ["lock", "grants a lock twice", ["wrong values"]],
     ["script poller", "none", []],

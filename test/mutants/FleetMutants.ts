@@ -116,8 +116,8 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E30",
     "A value is stored although its tag was invalidated during the load",
     "kv/commands/Filling.ts",
-    "leases.deletedTags.hasSince(tag, token)",
-    "leases.deletedTags.hasSince(tag, Infinity)"
+    "leases.deletedTags.hasSince(tag, token, featureLevel)",
+    "leases.deletedTags.hasSince(tag, Infinity, featureLevel)"
   ),
   own(
     "E31",
@@ -130,7 +130,7 @@ export const mutants: ReadonlyArray<Mutant> = [
     "E32",
     "A value with tags is stored although its key was invalidated",
     "kv/commands/Filling.ts",
-    "leases.isHeld(claimOf(key), token) && ",
+    "leases.isHeld(claimOf(key), token) &&\n",
     ""
   ),
   own(

@@ -19,6 +19,7 @@ import { mutants as durability } from "./DurabilityMutants.ts"
 import { mutants as failovers } from "./FailoverMutants.ts"
 import { mutants as featureLevels } from "./FeatureLevelMutants.ts"
 import { mutants as fleet } from "./FleetMutants.ts"
+import { mutants as following } from "./FollowingMutants.ts"
 import { mutants as givingWay } from "./GivingWayMutants.ts"
 import { mutants as guards } from "./GuardMutants.ts"
 import { mutants as heldWrites } from "./HeldWriteMutants.ts"
@@ -69,6 +70,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...holders,
   ...clients,
   ...fleet,
+  ...following,
   ...cheapReads,
   ...cheapHits,
   ...dryRuns,

@@ -10,26 +10,31 @@ const times = { ttl: "1h", staleFor: "1d", inTransaction } as const
 
 type Load = () => Promise<string>
 
+interface Own {
+  readonly inTransaction: () => boolean
+}
+
 const readers = {
-  cached: (cache: RaftCache, load: Load) => {
-    const rows = cache.cached({ prefix: "row:", ...times, load })
+  cached: (cache: RaftCache, load: Load, own?: Own) => {
+    const rows = cache.cached({ prefix: "row:", ...times, ...own, load })
     return () => rows.get(1)
   },
-  getMany: (cache: RaftCache, load: Load) => {
+  getMany: (cache: RaftCache, load: Load, own?: Own) => {
     const loadMany = async (ids: Array<number>) => {
       const value = await load()
       return new Map(ids.map((id) => [id, value]))
     }
-    const rows = cache.cached({ prefix: "row:", ...times, loadMany })
+    const rows = cache.cached({ prefix: "row:", ...times, ...own, loadMany })
     return async () => (await rows.getMany([1, 2]))[1]
   },
-  cachedCalls: (cache: RaftCache, load: Load) => {
-    const calls = cache.cachedCalls({ prefix: "row:", ...times })
+  cachedCalls: (cache: RaftCache, load: Load, own?: Own) => {
+    const calls = cache.cachedCalls({ prefix: "row:", ...times, ...own })
     return () => calls.get("1", load)
   },
-  getOrSet: (cache: RaftCache, load: Load) => () => cache.getOrSet("row:1", load, times),
-  "getOrSet of a collection": (cache: RaftCache, load: Load) => () =>
-    cache.collection(json<string>(), { prefix: "row:" }).getOrSet("1", load, times)
+  getOrSet: (cache: RaftCache, load: Load, own?: Own) => () =>
+    cache.getOrSet("row:1", load, { ...times, ...own }),
+  "getOrSet of a collection": (cache: RaftCache, load: Load, own?: Own) => () =>
+    cache.collection(json<string>(), { prefix: "row:" }).getOrSet("1", load, { ...times, ...own })
 }
 
 describe.each(Object.entries(readers))("%s in a transaction", (_, reader) => {
@@ -85,4 +90,65 @@ it("the option must be a function", async () => {
   await expect(cache.getOrSet("a", () => "", options)).rejects.toThrow("inTransaction")
   await expect(cache.cached({ ...options, prefix: "a", load: String }).get(1))
     .rejects.toThrow("inTransaction")
+})
+
+describe.each(Object.entries(readers))("%s with one connection", (name, reader) => {
+  /**
+   * `inTransaction` asks the connection, whose transaction another caller may begin at any time.
+   */
+  const start = async () => {
+    const cache = await openMemory()
+    onTestFinished(cache.close)
+    const connection = { isInside: false }
+    const load = vi.fn<Load>(async () => connection.isInside ? "uncommitted" : "committed")
+    const read = reader(cache, load, { inTransaction: () => connection.isInside })
+    return { cache, connection, load, read }
+  }
+
+  it("stores nothing if a transaction has begun before the load, and ends during it", async () => {
+    const { connection, load, read } = await start()
+    load.mockImplementationOnce(async () => (connection.isInside = false, "uncommitted"))
+    const reading = read()
+    connection.isInside = true
+    expect([await reading, await read()]).toEqual(["uncommitted", "committed"])
+  })
+
+  it("stores and shares nothing if a transaction begins during the load", async () => {
+    const { cache, connection, load, read } = await start()
+    load.mockImplementationOnce(async () => (connection.isInside = true, "first"))
+    expect(await Promise.all([read(), read()])).toEqual(["first", "uncommitted"])
+    expect(await cache.keys.size("row:")).toBe(0)
+  })
+
+  it.each([
+    ["a promise", async () => false],
+    ["a rejected promise", () => Promise.reject(new Error("no connection"))]
+  ])(`is refused if inTransaction returns %s`, async (_, inTransaction) => {
+    await using cache = await openMemory()
+    await expect(reader(cache, async () => name, { inTransaction: inTransaction as never })())
+      .rejects.toMatchObject({ code: "Invalid", message: expect.stringContaining("a promise") })
+  })
+})
+
+it("a value is not stored if only a load within its own has met a transaction", async () => {
+  await using cache = await openMemory()
+  let isInside = false
+  const options = { ttl: "1h", inTransaction: () => isInside } as const
+  const rows = cache.cached({ ...options, prefix: "row:", load: () => isInside = true })
+  const load = (id: number) => rows.get(id).finally(() => isInside = false)
+  await cache.cached({ ...options, prefix: "page:", load }).get(1)
+  expect(await cache.keys.size("")).toBe(0)
+})
+
+it("a value is not stored, and onError is called, if inTransaction throws after the call", async () => {
+  await using cache = await openMemory()
+  const [inTransaction, onError] = [
+    vi.fn<() => boolean>(() => false),
+    vi.fn<(error: unknown) => void>()
+  ]
+  const load = () => void inTransaction.mockThrow("released")
+  await cache.cached({ prefix: "row:", ttl: "1h", load, inTransaction, onError }).get(1)
+  expect([await cache.keys.size(""), onError.mock.calls]).toEqual([0, [["released", {
+    key: "row:1"
+  }]]])
 })

@@ -1,5 +1,5 @@
 /**
- * `raftcache/keyv`: a store for Keyv 5 and 6, and so for NestJS, cache-manager, Apollo and got
+ * `raftcache/keyv`: a store for Keyv 5 and 6, and so for cache-manager, Apollo and got
  * (docs/frameworks.md).
  */
 import { EventEmitter } from "node:events"

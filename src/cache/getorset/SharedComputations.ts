@@ -42,6 +42,8 @@ export interface Computed<A> {
   readonly value: A
   /** The value as it is stored. */
   readonly text: string
+  /** Whether it was computed in a database transaction, so that no other caller may get it. */
+  readonly isPrivate?: boolean
 }
 
 export interface Found<A> extends Computed<A> {
@@ -247,7 +249,8 @@ export class SharedComputations {
    */
   #sharing<A, E, R>({ key }: Work<A, E, R>): (result: Computed<A>) => A {
     const arrived = this.#arrivals
-    return ({ text, value }) => {
+    return ({ isPrivate, text, value }) => {
+      if (isPrivate) return value
       for (const turns of [this.#waiting, this.#overdue]) turns.share(key, arrived, text)
       return value
     }

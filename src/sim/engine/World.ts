@@ -28,6 +28,8 @@ export class World {
   readonly marks = new Marks()
   /** Index of the last committed command, and highest term with a leader. Set by Oracles.ts. */
   readonly known: Known = { index: 0, term: 0 }
+  /** The feature level of the last command that a node has applied. Set by Oracles.ts. */
+  featureLevel = 0
   /** Gets what `record` gets, also outside of the recorded range. */
   observer: ((details: EventDetails) => void) | undefined
   #violation: Violation | undefined

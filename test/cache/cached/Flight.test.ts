@@ -38,6 +38,7 @@ const EVENTS = {
   taken: { _tag: "Bypassed", isTaken: true },
   overdue: { _tag: "Overdue" },
   "id changed": { _tag: "IdChanged" },
+  "in a transaction": { _tag: "InTransaction" },
   absent: { _tag: "Checked", token: undefined },
   older: { _tag: "Checked", token: 6 },
   younger: { _tag: "Checked", token: 8 },
@@ -62,7 +63,8 @@ const after = (events: string, purpose: Purpose = "Miss", mayWait = true): strin
   for (const name of events.split(", ")) {
     ;[state, actions] = step(state, EVENTS[name as keyof typeof EVENTS])
   }
-  return actions.map(textOf).join(", ")
+  const text = actions.map(textOf).join(", ")
+  return state.sparesKey ? text.replace("Remove", "Remove only the implicit tag") : text
 }
 
 const CLAIMED = "missing, granted, unchanged"
@@ -148,6 +150,7 @@ describe("a revalidation", () => {
 
 describe("a refresh", () => {
   const SERVED = "Share, Serve Loaded"
+  const ONLY_OUTER = "Remove only the implicit tag"
   const INVALIDATED = "Share, Invalidate, Serve Loaded"
   const REPORTED = "Share, Report NotStored, Invalidate, Serve Loaded"
   it.each([
@@ -155,8 +158,8 @@ describe("a refresh", () => {
     ["looks at the key if its claim was lost", `${CLAIMED}, lost, loaded`, "Look"],
     ["removes an older value", `${CLAIMED}, lost, loaded, older`, "Remove"],
     ["and only then returns", `${CLAIMED}, lost, loaded, older, refused`, SERVED],
-    ["leaves a younger one", `${CLAIMED}, lost, loaded, younger`, SERVED],
-    ["leaves the loads after an invalidation", `${CLAIMED}, lost, loaded, absent`, SERVED],
+    ["leaves a younger one", `${CLAIMED}, lost, loaded, younger`, ONLY_OUTER],
+    ["leaves the loads after an invalidation", `${CLAIMED}, lost, loaded, absent`, ONLY_OUTER],
     ["ends older loads if a tag has refused it", `${CLAIMED}, loaded, refused, absent`, "Remove"],
     ["leaves the removal to its process in an outage", "down, loaded", INVALIDATED],
     ["also if that begins during its write", `${CLAIMED}, loaded, down`, REPORTED],
@@ -169,7 +172,7 @@ describe("a refresh", () => {
     ["even after its claim has expired", `${CLAIMED}, late, unstorable`, "Remove"],
     ["or if its id has changed", `${CLAIMED}, id changed, loaded`, "Remove"],
     ["or if it is private", "bypassed, loaded", "Remove"],
-    ["leaves the data of others in its key", "taken, loaded", SERVED]
+    ["leaves the data of others in its key", "taken, loaded", ONLY_OUTER]
   ])("%s", (_, events, actions) => expect(after(events, "Refresh")).toBe(actions))
 })
 

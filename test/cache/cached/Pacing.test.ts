@@ -58,7 +58,6 @@ describe("the fills of a loading cache", () => {
       turns: { later: (task: () => void) => due.push(task) },
       alarms: { after: (_: number, task: () => void) => alarms.push(task) },
       outages: { watch: () => () => {}, slowWrites: { sent: () => () => {} } },
-      level: () => NEWEST,
       write: (...write: typeof sent[0]) => sent.push(write)
     } as never)
     const fill = (count: number, bytes = 1, tags = 1): void => {
@@ -76,7 +75,7 @@ describe("the fills of a loading cache", () => {
         return command._tag === "Batch" ? command.commands.length : 0
       })
     }
-    return { alarms, fill, round, sent }
+    return { alarms, fill, round }
   }
 
   it.each([
@@ -90,13 +89,10 @@ describe("the fills of a loading cache", () => {
     expect([round(), round()]).toEqual(rounds)
   })
 
-  it("are guarded by their claims if they leave alone", () => {
-    const { fill, round, sent } = make()
-    fill(1, 1, 0)
-    round({ _tag: "Rejected", message: "ERR" })
-    const store = makeStore()
-    Machine.apply(store, sent[0]![0], 1, NEWEST)
-    expect(store.revision(namesOf(1)[0]!)).toBe(0)
+  it("are not repeated if a batch of one is rejected", () => {
+    const { fill, round } = make()
+    fill(1)
+    expect([round({ _tag: "Rejected", message: "ERR" }), round()]).toEqual([[1], []])
   })
 
   it("leave one by one for a while after a batch was rejected", () => {
@@ -104,7 +100,7 @@ describe("the fills of a loading cache", () => {
     fill(2)
     round({ _tag: "Rejected", message: "ERR" })
     fill(1)
-    expect(round()).toEqual([0, 0, 0])
+    expect(round()).toEqual([1, 1, 1])
     alarms[0]!()
     fill(2)
     expect(round()).toEqual([2])

@@ -3,7 +3,8 @@ import type { WriteOutcome } from "../../../access/Access.ts"
 import { Queue } from "../../../base/Queue.ts"
 import * as Command from "../../../contract/Command.ts"
 import type { Batched } from "../../../contract/LeaseCommand.ts"
-import { BATCH_LIMIT, BATCHED_TAGS_LIMIT } from "../../../contract/LeaseCommand.ts"
+import { BATCH_LIMIT, BATCHED_TAGS_LIMIT, stores } from "../../../contract/LeaseCommand.ts"
+import * as Levels from "../../../contract/Levels.ts"
 import * as EncodedReply from "../../../contract/replies/EncodedReply.ts"
 import type { Cluster } from "./Ports.ts"
 
@@ -18,13 +19,13 @@ const BATCH_BYTES = 512 * 1024
 const WINDOW_BYTES = 4 * BATCH_BYTES
 const WINDOW_COMMANDS = 2 * BATCH_LIMIT
 
-/** For how long commands are sent one by one after the cluster has refused a whole batch. */
+/** For how long each command is a batch of its own after the cluster has refused a whole batch. */
 const UNBATCHED_MILLIS = 10_000
 
 export interface Write {
   readonly command: Batched
   /** Runs in the turn of the node or the client. */
-  readonly answer: (outcome: WriteOutcome, isBatched: boolean) => void
+  readonly answer: (outcome: WriteOutcome) => void
 }
 
 /** Is called when the write can leave. Returns undefined if it is not wanted any more. */
@@ -37,15 +38,15 @@ const sizeOf = ({ command }: Write): number => {
     command.value.length
 }
 
-const fitsBatch = ({ command }: Write): boolean =>
-  command._tag !== "Fill" || command.tags.length <= BATCHED_TAGS_LIMIT
-
-const ONLY_IN_BATCHES: WriteOutcome = {
-  _tag: "Rejected",
-  message: "ERR a claim can be shared only in a batch, and the last batch was rejected"
+/** `item` follows the replies of a batch's commands, if the cluster names its level. */
+const levelIn = (item: Uint8Array | undefined): number => {
+  const reply = item && EncodedReply.read(item)
+  return reply?._tag === "Integer" ? Number(reply.value) : 0
 }
 
 export class Batches {
+  /** Whether the cluster had `Levels.NESTED_VALUES` at the last batch, such as that of a claim. */
+  hasImplicitTags = false
   readonly #cluster: Cluster
   readonly #claims = new Queue<MakeWrite>()
   readonly #endings = new Queue<MakeWrite>()
@@ -89,8 +90,10 @@ export class Batches {
       if (write === undefined) continue
       count++
       bytes += sizeOf(write)
-      if (!this.#mayBatch || !fitsBatch(write)) this.#sendAlone(write)
-      else if (sizeOf(write) > BATCH_BYTES) this.#sendBatch([write])
+      const { answer, command } = write
+      if (stores(command) && command.tags.length > BATCHED_TAGS_LIMIT) {
+        this.#send(Command.encode(command), 1, answer)
+      } else if (!this.#mayBatch || sizeOf(write) > BATCH_BYTES) this.#sendBatch([write])
       else batch.push(write)
     }
     if (batch.length > 0) this.#sendBatch(batch)
@@ -103,21 +106,18 @@ export class Batches {
     const commands = writes.map(({ command }) => command)
     this.#send(Command.encode({ _tag: "Batch", commands }), writes.length, (outcome) => {
       const items = outcome._tag === "Done" ? EncodedReply.itemsOf(outcome.answer) : undefined
-      if (outcome._tag !== "Rejected" && (outcome._tag !== "Done" || items !== undefined)) {
-        for (const [at, { answer }] of writes.entries()) {
-          answer(outcome._tag === "Done" ? { ...outcome, answer: items![at]! } : outcome, true)
-        }
-        return
-      }
-      if (this.#mayBatch) this.#cluster.alarms.after(UNBATCHED_MILLIS, () => this.#mayBatch = true)
-      this.#mayBatch = false
-      for (const write of writes) this.#sendAlone(write)
+      if (outcome._tag === "Done" && items !== undefined) {
+        this.hasImplicitTags = levelIn(items[writes.length]) >= Levels.NESTED_VALUES
+        for (const [at, { answer }] of writes.entries()) answer({ ...outcome, answer: items[at]! })
+      } else if (outcome._tag === "Rejected" && writes.length > 1) this.#split(writes)
+      else for (const { answer } of writes) answer(outcome)
     })
   }
 
-  #sendAlone({ answer, command }: Write): void {
-    if (command._tag === "ShareClaim") answer(ONLY_IN_BATCHES, false)
-    else this.#send(Command.encode(command), 1, (outcome) => answer(outcome, false))
+  #split(writes: ReadonlyArray<Write>): void {
+    if (this.#mayBatch) this.#cluster.alarms.after(UNBATCHED_MILLIS, () => this.#mayBatch = true)
+    this.#mayBatch = false
+    for (const write of writes) this.#sendBatch([write])
   }
 
   #send(command: Uint8Array, count: number, answer: (outcome: WriteOutcome) => void): void {

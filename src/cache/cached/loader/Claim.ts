@@ -2,17 +2,16 @@
 import type { Failure, WriteOutcome } from "../../../access/Access.ts"
 import * as Command from "../../../contract/Command.ts"
 import type { Key } from "../../../contract/Key.ts"
-import type { Fill, Mode } from "../../../contract/LeaseCommand.ts"
+import type { Fill, Mode, Refill } from "../../../contract/LeaseCommand.ts"
 import { claimOf } from "../../../contract/LeaseNames.ts"
 import * as EncodedReply from "../../../contract/replies/EncodedReply.ts"
 import { tagOf } from "../../../contract/replies/ErrorTexts.ts"
 import type { Refusal, Request } from "../../locks/LeaseRequest.ts"
 import type { Batches, Write } from "./Batches.ts"
 import type { Event } from "./Flight.ts"
+import * as Invalidating from "./Invalidating.ts"
 import { DOWN } from "./Outages.ts"
 import type { Cluster } from "./Ports.ts"
-
-const TOO_OLD = "values with tags need a newer cluster. Upgrade every node (docs/upgrades.md)"
 
 const TOO_LONG = `it has more than ${Command.VALUE_LIMIT_BYTES} bytes. Cache smaller parts of it`
 
@@ -38,18 +37,27 @@ const writtenOf = (outcome: WriteOutcome, isFill: boolean): Event | Failure => {
   const message = outcome._tag === "Done" ? EncodedReply.errorIn(outcome.answer) : outcome.message
   if (message === undefined) return { _tag: "Written", isStored: isFill }
   if (tagOf(message) === "LeaseLost") return { _tag: "Written", isStored: false }
-  return { _tag: "Rejected", message: tagOf(message) === "NotUnderstood" ? TOO_OLD : message }
+  return { _tag: "Rejected", message }
 }
 
-/** Deletes the key, and ends its claims. With a `token`, only if that claim is still held. */
-export const remove = (cluster: Cluster, key: Key, token: number | undefined, tell: Tell): void => {
+/** Deletes the key, if the claim `token` is still held. */
+export const remove = ({ write }: Cluster, key: Key, token: number, tell: Tell): void => {
   const command = Command.encodeCall(Command.words("del", key))
-  const name = claimOf(key)
-  cluster.write(
-    token === undefined ? command : Command.encode({ _tag: "Guarded", name, token, command }),
+  write(
+    Command.encode({ _tag: "Guarded", name: claimOf(key), token, command }),
     (outcome) => tell(writtenOf(outcome, false))
   )
 }
+
+/** Like `Invalidating.send` for one key, without a fiber. */
+export const invalidate = ({ write }: Cluster, key: Key, tell: Tell): void =>
+  void write(Invalidating.commandOf([key]), (outcome) => {
+    const news = writtenOf(outcome, false)
+    if (news._tag !== "Rejected" || tagOf(news.message) !== "NotUnderstood") return tell(news)
+    const older = Invalidating.olderCommandOf([key])
+    if (older === undefined) tell({ _tag: "Written", isStored: false })
+    else write(older, (second) => tell(writtenOf(second, false)))
+  })
 
 export interface Asking {
   readonly key: Key
@@ -112,7 +120,7 @@ export class Claim {
   }
 
   /** `command` is undefined if the value is too long. */
-  fill(command: Fill | undefined): void {
+  fill(command: Fill | Refill | undefined): void {
     if (command === undefined) return this.#tell({ _tag: "Rejected", message: TOO_LONG })
     const answer = (outcome: WriteOutcome): void => this.#tell(writtenOf(outcome, true))
     this.#batches.addEnding(() => this.#isReleased ? undefined : { command, answer })
@@ -162,12 +170,12 @@ export class Claim {
       }
     })
     this.#asked = request
-    const answer: Write["answer"] = (outcome, isBatched) => {
+    const answer: Write["answer"] = (outcome) => {
       answered(outcome)
       this.#isAnswered = true
       if (this.#isReleased) return this.release()
       if (isRefused) return
-      const reply = isBatched && outcome._tag === "Done" && EncodedReply.read(outcome.answer)
+      const reply = outcome._tag === "Done" && EncodedReply.read(outcome.answer)
       const revision = reply && reply._tag === "Integer" ? Number(reply.value) : undefined
       this.#tell({
         _tag: "Claimed",

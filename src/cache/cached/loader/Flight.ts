@@ -20,7 +20,7 @@
  *
  * A flight begins with the result of its caller's lookup, as if it had looked itself. If the
  * cluster fails it at any step, it loads without a claim, and stores nothing. A refresh that stores
- * nothing removes the older value.
+ * nothing removes the older value, and outdates the values that have read it.
  */
 import type { BackgroundError } from "./BackgroundError.ts"
 import type { RequestError } from "./Ports.ts"
@@ -74,6 +74,8 @@ export interface State {
    * `Deferred`: it leaves the deletion to Unsent.ts, unless its own has succeeded.
    */
   readonly removal: "None" | "Due" | "Deferred"
+  /** Whether the key holds no older value, so that the removal concerns only its implicit tag. */
+  readonly sparesKey: boolean
 }
 
 export type Event =
@@ -112,6 +114,8 @@ export type Event =
   | { readonly _tag: "Overdue" }
   /** The id does not give the key any more, just before the load or after it. */
   | { readonly _tag: "IdChanged" }
+  /** The connection of its load is in a database transaction, just before the load or after it. */
+  | { readonly _tag: "InTransaction" }
   | { readonly _tag: "Loaded"; readonly isStorable: boolean }
   | { readonly _tag: "LoadFailed" }
   | { readonly _tag: "Written"; readonly isStored: boolean }
@@ -174,7 +178,8 @@ export const initial = (purpose: Purpose, mayWait: boolean): State => ({
   hasLapsed: false,
   isBackground: purpose === "Revalidation",
   leastToken: 0,
-  removal: purpose === "Refresh" ? "Due" : "None"
+  removal: purpose === "Refresh" ? "Due" : "None",
+  sparesKey: false
 })
 
 const stay = (state: State): Step => [state, []]
@@ -197,7 +202,7 @@ const afterError = (state: State, { _tag }: RequestError): State =>
   state.removal === "Due" && _tag === "Unavailable" ? { ...state, removal: "Deferred" } : state
 
 /** The key holds no older value of this cache. */
-const settled = (state: State): State => ({ ...state, removal: "None" })
+const settled = (state: State): State => ({ ...state, sparesKey: true })
 
 /** A load in the background that cannot be stored would serve nobody. */
 const bypass = (state: State, ...actions: ReadonlyArray<Action>): Step =>
@@ -316,13 +321,15 @@ const lapse = (state: State, ...actions: ReadonlyArray<Action>): Step => [
   [...actions, { _tag: "Lapse" }]
 ]
 
+/** The value is neither stored nor shared. */
+const isolate = (state: State, ...actions: ReadonlyArray<Action>): Step =>
+  state.purpose === "Revalidation"
+    ? end(state, RELEASE, PAUSE, ...actions)
+    : [{ ...state, claim: "None", leastToken: 0 }, [SHARE, ...actions, { _tag: "Isolate" }]]
+
 const idChanged = (state: State): Step => {
-  const error = new Error(ID_CHANGED)
-  if (state.purpose === "Revalidation") {
-    return end(state, RELEASE, PAUSE, { _tag: "Report", kind: "NotRefreshed", error })
-  }
-  const report: Action = { _tag: "Report", kind: "NotStored", error }
-  return [{ ...state, claim: "None", leastToken: 0 }, [SHARE, report, { _tag: "Isolate" }]]
+  const kind = state.purpose === "Revalidation" ? "NotRefreshed" : "NotStored"
+  return isolate(state, { _tag: "Report", kind, error: new Error(ID_CHANGED) })
 }
 
 const loading = (state: State, event: Event): Step => {
@@ -334,6 +341,8 @@ const loading = (state: State, event: Event): Step => {
       return typeof token === "number" ? lapse(state, { _tag: "Yield" }) : lapse(state)
     case "IdChanged":
       return idChanged(state)
+    case "InTransaction":
+      return isolate(state)
     case "Loaded":
       if (typeof token !== "number") return (event.isStorable ? overtaken : notStored)(state)
       if (event.isStorable) return store(state, token)
@@ -370,7 +379,9 @@ const afterLoad = (state: State, event: Event): Step => {
       return notStored(settled(state))
     case "Written":
       if (event.isStored) return end(state, RELEASE, { _tag: "Serve", value: "Stored" })
-      return state.removal === "Deferred" ? notStored(settled(state)) : overtaken(state)
+      return state.removal === "Deferred"
+        ? notStored({ ...state, removal: "None" })
+        : overtaken(state)
     case "Failed": {
       const { error } = event
       return isFatal(state, event)

@@ -13,9 +13,14 @@
  */
 import type { Cancel } from "../../../access/Access.ts"
 import type * as Loading from "../../../api/Loading.ts"
+import type { Inheritance } from "./Inheritance.ts"
 
 export class Load<Flight> implements Loading.Load {
   readonly prefix: string
+  /** Undefined if its values inherit nothing. */
+  inheritance: Inheritance | undefined
+  /** Whether it has got the result of a load whose connection was in a database transaction. */
+  hasReadTransaction = false
   flights: ReadonlyArray<Flight>
   state: "Running" | "Overdue" | "Kept" | "Abandoned" | "Ended" = "Running"
   /** The duration of the load, once the source has answered. */
@@ -57,6 +62,11 @@ export class Load<Flight> implements Loading.Load {
     this.state = state
     this.cancelAlarm?.()
     this.flights = []
+    this.inheritance = undefined
     this.abort = this.cancelAlarm = undefined
   }
 }
+
+/** What a call in this load adds to. Undefined if there is no load, or it has ended. */
+export const inheritanceOf = (load: Loading.Load | undefined): Inheritance | undefined =>
+  (load as Load<unknown> | undefined)?.inheritance
