@@ -4,6 +4,7 @@ import * as Waiters from "../../src/access/waiters/Waiters.ts"
 import * as Pattern from "../../src/base/bytes/Pattern.ts"
 import * as MemoryShares from "../../src/base/MemoryShares.ts"
 import { VISIT_BYTES } from "../../src/base/Steps.ts"
+import { LOAD_TAGS } from "../../src/cache/cached/loader/Inheritance.ts"
 import { BATCH_KEYS } from "../../src/cache/cached/loader/Loader.ts"
 import { OVERDUE_KEYS, OVERDUE_LOADS, OVERDUE_MILLIS } from "../../src/cache/cached/loader/Loads.ts"
 import { REPEATED_KEYS, REPEATED_MILLIS } from "../../src/cache/cached/loader/Process.ts"
@@ -253,6 +254,13 @@ const sections: Readonly<Record<string, ReadonlyArray<Row>>> = {
   ],
   "`cached`": [
     ["tags of one value", number(TAGS_LIMIT), "the value is returned, but not stored"],
+    [
+      "tags of a nested value, including one for each key and each cache that its load has read",
+      `${number(TAGS_LIMIT)}, and ${
+        number(LOAD_TAGS)
+      } inherited ones for all values of one \`loadMany\` together`,
+      "wildcards replace inherited tags, so more invalidations outdate the value"
+    ],
     [
       "`ttl` plus `staleFor` of a value that has tags",
       `${TAGGED_LIMIT_MILLIS / 86_400_000} days`,
