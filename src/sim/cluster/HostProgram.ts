@@ -94,7 +94,11 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const queues = new QueueOracle(world, replica.machine)
   const pendingWrites = new PendingWritesOracle(world, replica.machine)
   const timeouts = new TimeoutOracle(world)
-  const ports = Layer.effect(Network, Effect.map(Network, (each) => notices.watch(each))).pipe(
+  const room = RoomOracle.make(world, replica.machine)
+  const ports = Layer.effect(
+    Network,
+    Effect.map(Network, (each) => room.watch(notices.watch(each)))
+  ).pipe(
     Layer.provide(network.layer(number)),
     Layer.provideMerge(Layer.provide(watched, storage))
   )
@@ -107,7 +111,7 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
     TailOracle.make(world),
     CounterOracle.make(world),
     RoundOracle.make(world),
-    RoomOracle.make(world, replica.machine),
+    room,
     retries,
     new AbdicationOracle(world),
     new AheadOracle(world),
