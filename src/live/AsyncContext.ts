@@ -40,28 +40,6 @@ export const current = (): <A>(work: () => A) => A => {
 /** Calls `start` in nobody's context, which its timers and sockets then inherit. */
 export const detached = <A>(start: () => A): A => nobody.runInAsyncScope(start)
 
-let due: Array<() => void> = []
-let wake: () => void
-
-/** The continuation of a promise runs in the context in which it was added, not resolved. */
-const awaitWork = (): void =>
-  void new Promise<void>((resolve) => wake = resolve).then(() => {
-    const all = due
-    due = []
-    awaitWork()
-    for (const start of all) start()
-  })
-detached(awaitWork)
-
-/**
- * Like `detached`, in a microtask, and also for libraries on `async_hooks`, such as cls-hooked.
- * They leave no context for a resource that has none, so their context ends only with the caller's
- * stack.
- */
-export const soonDetached = (start: () => void): void => {
-  if (due.push(start) === 1) wake()
-}
-
 /**
  * Builds a layer in nobody's context, in a fiber that can be interrupted even if the builder
  * cannot. The fibers of the layer stay in that context; the builder keeps its own.

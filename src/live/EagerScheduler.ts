@@ -6,7 +6,7 @@
  */
 import type { Scheduler } from "effect"
 import * as Tasks from "../service/Tasks.ts"
-import * as AsyncContext from "./AsyncContext.ts"
+import * as DetachedTasks from "./DetachedTasks.ts"
 import * as ImmediateScheduler from "./ImmediateScheduler.ts"
 import * as SystemTime from "./SystemTime.ts"
 
@@ -21,7 +21,7 @@ let microtasks = 0
 export const nextTurn = (work: () => void): void => {
   if (microtasks++ === 0) ImmediateScheduler.nextTurn(() => microtasks = 0)
   if (microtasks > MICROTASKS_LIMIT) ImmediateScheduler.nextTurn(work)
-  else AsyncContext.detached(() => SystemTime.soon(work))
+  else DetachedTasks.soon(() => SystemTime.soon(work))
 }
 
 export const scheduler: Scheduler.Scheduler = Tasks.scheduler(nextTurn)
