@@ -74,7 +74,7 @@ it("a user needs no permissions for the implicit tags of its own keys", async ()
   expect([shop.load.mock.calls.length, onError.mock.calls]).toEqual([BY_ID.length, []])
   const foreign = shop.cache.cached({ prefix: "user:", ttl: "1h", load: String })
   await expect(foreign.invalidate(1)).rejects.toThrow("NOPERM")
-  const tag = Buffer.from("raftcache:tag:user:1\xff", "latin1")
+  const tag = "raftcache:tag:user:1\ufdd0"
   await expect(shop.cache.command(["INVALIDATE", tag])).rejects.toThrow("NOPERM")
 })
 

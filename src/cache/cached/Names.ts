@@ -33,11 +33,18 @@ export const of = (key: ((id: never) => unknown) | undefined): NameOf =>
     ? (id) => Arguments.name("the id", id, BY_KEY)
     : (id) => ofResult(key(id as never))
 
+const RESERVED = "a tag has the character U+FDD0, which raftcache reserves. Leave it out"
+
+const tagKey = (name: string): Checked<Key> =>
+  Result.flatMap(
+    Arguments.key(TagKeys.PREFIX + name),
+    (key) => key.includes(TagKeys.MARK) ? Arguments.invalid(RESERVED) : Result.succeed(key)
+  )
+
 export const tagKeys = (tags: Iterable<string>): Checked<Array<Key>> =>
   Arguments.list(
     "tags",
     `["shop:3"]`,
     tags,
-    (tag) =>
-      Result.flatMap(Arguments.name("a tag", tag), (name) => Arguments.key(TagKeys.PREFIX + name))
+    (tag) => Result.flatMap(Arguments.name("a tag", tag), tagKey)
   )

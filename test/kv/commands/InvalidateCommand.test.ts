@@ -10,9 +10,9 @@ import * as Footprint from "../../../src/kv/Footprint.ts"
 import { digest } from "../../../src/kv/store/StoreDigest.ts"
 import { Replica, TAKE } from "../old/Rule.ts"
 
-const OF_ROW = "raftcache:tag:row:7\xff"
-const OF_ROWS = "raftcache:tag:row:\xff*"
-const OF_ALL = "raftcache:tag:\xff*"
+const OF_ROW = "raftcache:tag:row:7\xef\xb7\x90"
+const OF_ROWS = "raftcache:tag:row:\xef\xb7\x90*"
+const OF_ALL = "raftcache:tag:\xef\xb7\x90*"
 
 class Store extends Replica {
   #claims = 0
@@ -33,6 +33,9 @@ class Store extends Replica {
     return { ...Envelope.fill("", "" as Key, key as Key, token, { ...packed, ...times })!, _tag }
   }
 }
+
+const namesOf = (count: number, prefix: string): Array<string> =>
+  Array.from({ length: count }, (_, at) => prefix + at)
 
 describe("INVALIDATE", () => {
   it.each(FORMATS.flatMap((name) => [name, `${name}@2` as const]))(
@@ -74,11 +77,28 @@ describe("INVALIDATE", () => {
     expect(new Store().eval("return redis.call('invalidate', 'a')")).toMatch("not allowed")
   })
 
-  it("does not keep a value with 1,000 tags of its own from being stored", () => {
+  it.each([[OF_ROW, "row:"], ["raftcache:tag:row:7", "raftcache:tag:row:"]])(
+    "of 10,000 others lets a value with 900 tags like %s be stored",
+    (tag, prefix) => {
+      const store = new Store()
+      const fill = store.load("page", namesOf(900, "").map((id) => tag.replace("7", `my ${id}`)))
+      store.send("INVALIDATE", ...namesOf(10_000, prefix))
+      expect(store.apply(fill)).toBe("OK")
+    }
+  )
+
+  it("of more keys than a node remembers refuses only the nested loads that are running", () => {
     const store = new Store()
-    const fill = store.load("page", Array.from({ length: 1_000 }, (_, at) => `raftcache:tag:${at}`))
-    store.send("INVALIDATE", ...Array.from({ length: 10_000 }, (_, at) => `row:${at}`))
-    expect(store.apply(fill)).toBe("OK")
+    const [nested, plain] = [store.load("a", [OF_ROW]), store.load("b", ["raftcache:tag:menu"])]
+    store.send("INVALIDATE", "row:7")
+    for (const kind of "abcdefg") store.send("INVALIDATE", ...namesOf(10_000, kind))
+    const later = store.load("c", [OF_ROW])
+    expect(store.store.leases.deletedTags.encode()!.length).toBeLessThan(100_000)
+    expect([later, nested, plain].map((fill) => store.reloaded().apply(fill))).toEqual([
+      "OK",
+      LEASE_LOST,
+      "OK"
+    ])
   })
 })
 
