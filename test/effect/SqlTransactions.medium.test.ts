@@ -4,7 +4,7 @@
  */
 import { SqliteClient } from "@effect/sql-sqlite-node"
 import { expect, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Option } from "effect"
+import { Deferred, Effect, Fiber, Logger, Option } from "effect"
 import * as Reactivity from "effect/reactivity/Reactivity"
 import * as SqlClient from "effect/sql/SqlClient"
 import * as Statement from "effect/sql/Statement"
@@ -235,4 +235,33 @@ test("inTransaction lets a loader of another source store its values", ({ sql })
     const rates = RaftCache.cached({ prefix: "r:", ttl: "1h", load, inTransaction: () => false })
     yield* sql.withTransaction(rates.get(1))
     expect(yield* Keys.size("r:")).toBe(1)
+  }))
+
+/** Returns the commands that a cache has sent, and its warnings. */
+const inLayerOfItsOwn = <E>(program: Effect.Effect<unknown, E, RaftCache.RaftCache>) =>
+  Effect.gen(function*() {
+    const warnings: Array<unknown> = []
+    const logger = Logger.make(({ logLevel, message }) =>
+      logLevel === "Warn" && warnings.push(message)
+    )
+    const ended = vi.fn<(request: unknown) => void>()
+    subscribe("tracing:raftcache:command:asyncEnd", ended)
+    yield* program.pipe(
+      Effect.provide(RaftCache.layerMemory, { local: true }),
+      Effect.provide(Logger.layer([logger]))
+    )
+    unsubscribe("tracing:raftcache:command:asyncEnd", ended)
+    return { requests: ended.mock.calls.map(([request]) => request), warnings }
+  })
+
+test("a layer that closes just after a rollback sends the invalidations first", ({ prices, sql }) =>
+  Effect.gen(function*() {
+    const failed = sql.withTransaction(Effect.andThen(prices.invalidate(1), Effect.fail("no")))
+    expect((yield* inLayerOfItsOwn(Effect.ignore(failed))).warnings).toEqual([])
+  }))
+
+test("a layer that closes within a transaction sends its invalidations early", ({ prices, sql }) =>
+  Effect.gen(function*() {
+    const { requests } = yield* sql.withTransaction(inLayerOfItsOwn(prices.invalidate(1)))
+    expect(requests).toMatchObject([{ command: "INVALIDATE" }])
   }))

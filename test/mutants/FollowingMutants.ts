@@ -152,7 +152,7 @@ const TRANSACTIONS: ReadonlyArray<Mutant> = [
     "E73",
     "The failed invalidations of a transaction are not retried",
     "Transaction.ts",
-    "unsent.add(invalidationOf(_tag, names), report)",
+    "unsent.add(invalidationOf(_tag, names), report, true)",
     "void unsent"
   ),
   own(

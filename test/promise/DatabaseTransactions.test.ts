@@ -149,12 +149,31 @@ it("the invalidations of all caches and tags are one write", async () => {
   expect(await cache.set("mark", "") - before - 1).toBe(1)
 })
 
-it("the wrapper covers the loading caches of other clients", async () => {
-  const [{ cache }, { bare, prices }] = [await open(), await open()]
-  await cache.databaseTransaction(() =>
-    bare(6, async () => expect(await prices.refresh("tea")).toBe(6))
+it("the wrapper and its notes cover the loading caches of other clients", async () => {
+  const [{ cache, prices: written }, { bare, prices }] = [await open(), await open()]
+  await prices.get("tea")
+  const seen = await cache.databaseTransaction(() =>
+    bare(6, () => written.invalidate("tea").then(() => prices.getMany(["tea", "rice"])))
   )
-  expect(await prices.get("tea")).toBe(6)
+  expect([seen, await prices.get("tea")]).toEqual([[6, 6], 5])
+})
+
+it("a loader that is said to read no database stores no row that it gets from another", async () => {
+  const { cache, prices, transaction } = await open()
+  const labels = cache.cached({
+    prefix: "label:",
+    ttl: "1h",
+    load: (id: string) => prices.get(id),
+    inTransaction: () => false
+  })
+  expect([await transaction(0, () => labels.get("tea")), await cache.keys.size("")]).toEqual([0, 0])
+})
+
+it("a load may read other caches in a transaction of its own, and is stored", async () => {
+  const { cache, prices } = await open()
+  const load = (id: string) => cache.databaseTransaction(() => prices.get(id))
+  await cache.cached({ prefix: "label:", ttl: "1h", load }).get("tea")
+  expect(await cache.keys.size("label:")).toBe(1)
 })
 
 it("a closed cache does not keep a transaction from running, but reports what is lost", async () => {

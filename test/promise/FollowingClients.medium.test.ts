@@ -51,7 +51,7 @@ describe.each(Object.entries(OUTAGES))("while the cluster %s,", (_, begin) => {
               return ++table.euros
             })
           ).toBe(table.euros)
-        expect(await timed(raise)).toBeLessThan(1_100)
+        expect(await timed(raise)).toBeLessThan(1_250)
         expect(onError).toHaveBeenCalledExactlyOnceWith(expect.any(Error), { key: "price:0" })
         await cluster.sleep(500)
         expect(await timed(raise)).toBeLessThan(10)
@@ -89,6 +89,34 @@ it("close waits for an open transaction, and sends its invalidations", () =>
       6,
       []
     ])
+  }))
+
+it("close waits for the invalidations that a transaction has left in a short outage", () =>
+  simulate({ seeds: 1, nodes: 1 }, async (cluster) => {
+    const table = { euros: 5 }
+    const { cache, prices } = await shopOf(cluster, table)
+    await prices.get(1)
+    await cluster.crash("n1")
+    await cache.databaseTransaction(() => prices.clear().then(() => table.euros++))
+    await Promise.all([cache.close(), cluster.sleep("1s").then(() => cluster.restart("n1"))])
+    expect(await (await shopOf(cluster, table)).prices.get(1)).toBe(6)
+  }))
+
+it("a transaction waits for longer than a second while the cluster answers", () =>
+  simulate({ seeds: 1, nodes: 1 }, async (cluster) => {
+    const { cache, onError, prices } = await shopOf(cluster, { euros: 5 })
+    await prices.get(1)
+    // Each request of `clear` meets a pause.
+    const pauses = async () => {
+      for (let left = 9; left > 0; left--) {
+        await cluster.pause("n1", 400).then(() => cluster.sleep(400))
+      }
+    }
+    const [, millis] = await Promise.all([
+      pauses(),
+      timed(() => cache.databaseTransaction(() => prices.clear()))
+    ])
+    expect([millis > 1_500, onError.mock.calls]).toEqual([true, []])
   }))
 
 it("a load stores nothing outdated from the near cache of another client", () =>

@@ -244,3 +244,22 @@ it.each(["invalidate", "refresh"] as const)(
     expect(await cache.command(["HGET", "price:1", "theme"])).toBe("dark")
   }
 )
+
+it("the keys of implicit tags are text, which no tag of an application can be", async () => {
+  const { cache, pages } = await open({ ids: range(1_100) })
+  await pages.get(0)
+  await cache.deleteMany(await Array.fromAsync(cache.keys.withPrefix("")))
+  expect(await cache.keys.size("")).toBe(0)
+  await expect(cache.invalidateTags(["price:1\ufdd0"])).rejects.toThrow("reserves")
+})
+
+it("each tag of many nested hits is checked, although they take several reads", async () => {
+  const { cache, prices, table } = await open({ ids: range(6_000), inner: { tags: undefined } })
+  const load = async (page: number) =>
+    (await prices.getMany(range(600).map((id) => 600 * (page - 1) + id))).at(-1)
+  const pages = cache.cached({ prefix: "long:", ttl: "1d", load })
+  await pages.getMany(range(10))
+  table.set(6_000, 2)
+  await prices.invalidate(6_000)
+  expect(await pages.getMany(range(10))).toEqual([...Array(9).fill(1), 2])
+})

@@ -11,7 +11,7 @@ import * as SqlTransactions from "../../live/sql/SqlTransactions.ts"
 import type { Invalid } from "../CacheError.ts"
 import * as Arguments from "../requests/Arguments.ts"
 import type { Call } from "./loader/Ports.ts"
-import type { Note, Target } from "./loader/Transaction.ts"
+import type { Note } from "./loader/Transaction.ts"
 import { hidesOf, Transaction } from "./loader/Transaction.ts"
 
 type Transactions = ReadonlyArray<Transaction>
@@ -57,23 +57,37 @@ export const checked = (given: (() => boolean) | undefined): InTransaction | und
     return Arguments.invalid(ASYNCHRONOUS)
   })
 
+const isInKnown = (context: Context.Context<never> | undefined): boolean =>
+  wrappedAround(context).length > 0 ||
+  (context !== undefined && SqlTransactions.levelsIn(context).length > 0)
+
 /** Whether what the caller loads must stay private. The application's option takes precedence. */
 export const isInside = (
   inTransaction: InTransaction | undefined,
   context?: Context.Context<never>
-): Result.Result<boolean, Invalid> =>
-  inTransaction?.() ?? Result.succeed(
-    wrappedAround(context).length > 0 ||
-      (context !== undefined && SqlTransactions.levelsIn(context).length > 0)
-  )
+): Result.Result<boolean, Invalid> => inTransaction?.() ?? Result.succeed(isInKnown(context))
 
-/** `Call.hides` for a caller of this client or node. */
-export const hiding = (
-  process: Target["process"],
-  context?: Context.Context<never>
-): Call["hides"] => {
+export const hiding = (context?: Context.Context<never>): Call["hides"] => {
   const [wrapped, sql] = [wrappedAround(context), sqlAround(context)]
-  return hidesOf(sql === NONE ? wrapped : wrapped.concat(sql), process)
+  return hidesOf(sql === NONE ? wrapped : wrapped.concat(sql))
+}
+
+type Standing = Pick<Call, "hides" | "isInTransaction" | "isPrivate">
+
+const OUTSIDE: Result.Result<Standing, never> = Result.succeed({})
+
+/** What a call of a loading cache has from the transactions of its caller. */
+export const standingOf = (
+  inTransaction: InTransaction | undefined,
+  context?: Context.Context<never>
+): Result.Result<Standing, Invalid> => {
+  const isInTransaction = isInKnown(context)
+  if (!isInTransaction && inTransaction === undefined) return OUTSIDE
+  const hides = hiding(context)
+  return Result.map(
+    isInside(inTransaction, context),
+    (isPrivate) => ({ hides, isInTransaction, isPrivate: isPrivate || hides !== undefined })
+  )
 }
 
 /** Returns false if the caller is in no wrapped transaction, and so must invalidate by itself. */
@@ -105,7 +119,9 @@ const noteSql = (make: () => Note, context: Context.Context<never>): Effect.Effe
     const fresh = levels.filter(({ level }) => !ofSql.has(level))
     // Among the spans of several databases, it is not known which belongs to a level.
     const known = levels.length === 1 ? watched[0] : undefined
-    const own = levels.map(({ level }) => ofSql.getOrInsert(level, known ?? new Transaction()))
+    const own = levels.map(({ level }) =>
+      ofSql.getOrInsert(level, known ?? new Transaction({ mayNeverEnd: true }))
+    )
     const open = [...new Set([...watched, ...own])].filter(isOpen)
     for (const transaction of open) transaction.note(make())
     for (const { level, service } of fresh) yield* afterCommit(service, ofSql.get(level)!.end)

@@ -67,6 +67,8 @@ export interface Counter {
 }
 
 export class OwnWrites {
+  /** How many writes the cluster has applied and answered. */
+  applied = 0
   readonly #counters = new Map<Key, { calls: number; overwrites: number }>()
   /** The number of writes to all keys, while there are counters. */
   #flushes = 0
@@ -89,6 +91,7 @@ export class OwnWrites {
       this.#writes.add(write)
       this.#undecoded.add(write)
       const withdraw = send(command, (outcome) => {
+        if (outcome._tag === "Done") this.applied++
         this.#answered(write)
         answer(outcome)
       }, watched)

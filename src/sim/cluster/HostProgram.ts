@@ -79,14 +79,17 @@ const folderOf = ({ number, world: { scenario } }: Options): WriteAheadLog.Optio
   }
 }
 
-export const layer = (options: Options): Layer.Layer<Node, NetworkError | StorageError> => {
-  const { disk, network, number, onStep, oracles, replica, rest, start, world } = options
-  const { scenario } = world
-  const storage = Layer.provide(WriteAheadLog.layer(folderOf(options)), disk.layer())
-  const watched = Layer.effect(
-    Storage,
-    Effect.map(Storage, (service) => oracles.watchStorage(number, service, onStep))
+const storageOf = (options: Options): Layer.Layer<Storage, StorageError> => {
+  const { disk, number, onStep, oracles } = options
+  const watched = Effect.map(Storage, (service) => oracles.watchStorage(number, service, onStep))
+  return Layer.effect(Storage, watched).pipe(
+    Layer.provide(Layer.provide(WriteAheadLog.layer(folderOf(options)), disk.layer()))
   )
+}
+
+export const layer = (options: Options): Layer.Layer<Node, NetworkError | StorageError> => {
+  const { network, number, oracles, replica, rest, start, world } = options
+  const { scenario } = world
   const notices = new NoticeOracle(world)
   const compaction = new CompactionOracle(world, replica)
   const backlog = new BacklogOracle(world, replica.machine.trials)
@@ -95,12 +98,10 @@ export const layer = (options: Options): Layer.Layer<Node, NetworkError | Storag
   const pendingWrites = new PendingWritesOracle(world, replica.machine)
   const timeouts = new TimeoutOracle(world)
   const room = RoomOracle.make(world, replica.machine)
-  const ports = Layer.effect(
-    Network,
-    Effect.map(Network, (each) => room.watch(notices.watch(each)))
-  ).pipe(
+  const tapped = Effect.map(Network, (each) => room.watch(notices.watch(each)))
+  const ports = Layer.effect(Network, tapped).pipe(
     Layer.provide(network.layer(number)),
-    Layer.provideMerge(Layer.provide(watched, storage))
+    Layer.provideMerge(storageOf(options))
   )
   const machine = Layer.succeed(
     StateMachine.StateMachine,

@@ -13,9 +13,9 @@ import type { Process } from "./Process.ts"
 import type { Dependencies, Invalidation } from "./Unsent.ts"
 import { invalidationOf, namesOf, Pending } from "./Unsent.ts"
 
-/** A client or a node. Its `send` must wait only briefly for each request. */
+/** A client or a node. Its `send` must soon give up on a cluster that is silent. */
 export interface Target extends Pick<Dependencies, "send"> {
-  readonly process: Pick<Process, "isClosed" | "outages" | "unsent">
+  readonly process: Pick<Process, "isClosed" | "openNotes" | "outages" | "unsent">
 }
 
 export interface Note {
@@ -77,7 +77,7 @@ class Notes extends Pending<Report> {
     const [{ _tag }, { process: { unsent } }] = [invalidation, this.#target]
     const byReport = Map.groupBy(namesOf(invalidation), (name) => this[_tag].get(name)!)
     for (const [report, names] of byReport) {
-      unsent.add(invalidationOf(_tag, names), report)
+      unsent.add(invalidationOf(_tag, names), report, true)
       if (cause !== undefined) report("Delayed", names[0]!, cause)
     }
   }
@@ -86,20 +86,29 @@ class Notes extends Pending<Report> {
 export class Transaction {
   #isOpen = true
   readonly #notes = new Map<Target["process"], Notes>()
+  readonly #mayNeverEnd: boolean
+
+  /** With `mayNeverEnd`, no process keeps its notes for the time when that process closes. */
+  constructor({ mayNeverEnd = false } = {}) {
+    this.#mayNeverEnd = mayNeverEnd
+  }
 
   get isOpen(): boolean {
     return this.#isOpen
   }
 
-  notesFor(process: Target["process"]): Pending<Report> | undefined {
-    return this.#notes.get(process)
+  get notes(): Iterable<Pending<Report>> {
+    return this.#notes.values()
   }
 
   note(note: Note): void {
     if (!this.#isOpen) throw new Error("an invalidation was noted after the end of its transaction")
     const { target } = note
     if (namesOf(note.invalidation).length === 0) return
-    this.#notes.getOrInsertComputed(target.process, () => new Notes(target)).add(note)
+    const notes = this.#notes.getOrInsertComputed(target.process, () => new Notes(target))
+    notes.add(note)
+    const { process: { openNotes } } = target
+    if (!this.#mayNeverEnd) openNotes.add(notes)
   }
 
   /**
@@ -121,17 +130,18 @@ export class Transaction {
   #close(): Array<Notes> {
     const all = [...this.#notes.values()]
     this.#isOpen = false
+    for (const [{ openNotes }, notes] of this.#notes) openNotes.delete(notes)
     this.#notes.clear()
     return all
   }
 }
 
-/** `Call.hides` for a caller in these transactions. Undefined if they have no notes. */
-export const hidesOf = (
-  all: ReadonlyArray<Transaction>,
-  process: Target["process"]
-): Call["hides"] => {
+/**
+ * `Call.hides` for a caller in these transactions, or undefined if they have no notes. The notes
+ * for other clients count, too, because these may use the same cluster.
+ */
+export const hidesOf = (all: ReadonlyArray<Transaction>): Call["hides"] => {
   if (all.length === 0) return undefined
-  const notes = all.flatMap((each) => each.notesFor(process) ?? [])
+  const notes = all.flatMap((each) => [...each.notes])
   return notes.length === 0 ? undefined : (...value) => notes.some((it) => it.concerns(...value))
 }
