@@ -241,13 +241,18 @@ export const mutants: ReadonlyArray<Mutant> = [
     "const place = caller.call.isPrivate",
     "const place = false"
   ),
-  own(
-    "E47",
-    "A refresh leaves the old value if the cluster is unavailable",
-    "cache/cached/loader/Flight.ts",
-    "...late, ...invalidation(state), serve",
-    "...late, serve"
-  ),
+  {
+    id: "E47",
+    title: "A refresh leaves the old value if the cluster is unavailable",
+    source: "analysis",
+    file: "cache/cached/loader/Flight.ts",
+    find: "...late, ...invalidation(state), serve",
+    replace: "...late, serve",
+    test: {
+      file: "promise/RefreshRemoval.medium.test.ts",
+      name: "if the cluster goes down before its load, with ifUnavailable: load"
+    }
+  },
   {
     id: "E48",
     title: "close releases a lease while its work still runs",

@@ -185,4 +185,29 @@ const TRANSACTIONS: ReadonlyArray<Mutant> = [
   )
 ]
 
-export const mutants: ReadonlyArray<Mutant> = [...NESTED, ...TRANSACTIONS]
+const nested = (name: string) => ({ file: "promise/NestedValues.test.ts", name })
+
+/** For those that the first 100 seeds miss. */
+const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
+  E51: nested("clear outdates a page whose load has missed the price"),
+  E55: nested("invalidateMany outdates a page whose load has had 1 hits"),
+  E58: nested("refresh outdates a page whose load has missed the price"),
+  E59: nested("if a DEL has overtaken it"),
+  E62: {
+    file: "promise/FollowingClients.medium.test.ts",
+    name: "a process takes no nested value that its failed invalidation concerns"
+  },
+  E63: nested("a transaction takes no hit with a wildcard after an invalidation"),
+  E74: {
+    file: "effect/SqlTransactions.medium.test.ts",
+    name: "an invalidation before a commit whose reply is lost follows the commit, with spans"
+  },
+  E77: {
+    file: "promise/InTransaction.test.ts",
+    name: "a value is not stored if only a load within its own has met a transaction"
+  }
+}
+
+export const mutants: ReadonlyArray<Mutant> = [...NESTED, ...TRANSACTIONS].map((mutant) =>
+  mutant.id in TESTS ? { ...mutant, test: TESTS[mutant.id]! } : mutant
+)

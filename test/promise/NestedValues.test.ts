@@ -263,3 +263,12 @@ it("each tag of many nested hits is checked, although they take several reads", 
   await prices.invalidate(6_000)
   expect(await pages.getMany(range(10))).toEqual([...Array(9).fill(1), 2])
 })
+
+it("a transaction takes no hit with a wildcard after an invalidation", async () => {
+  const inTransaction = (shop: Shop) =>
+    shop.cache.databaseTransaction(async () => {
+      await shop.prices.invalidate(1)
+      expect(await shop.pages.get(0)).toBe(1_101)
+    })
+  expect(await change(await open({ ids: range(1_100) }), inTransaction)).toBe(1)
+})
