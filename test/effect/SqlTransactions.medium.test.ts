@@ -152,16 +152,21 @@ interface Commit {
   after: Effect.Effect<void>
 }
 
+/** For another client on the same connection. */
+const optionsOf = (sql: SqlClient.SqlClient) => ({
+  acquirer: sql.reserve,
+  compiler: Statement.makeCompilerSqlite(),
+  spanAttributes: [],
+  driver: "sqlite" as const
+})
+
 /** A client on the same connection, during whose COMMIT another request reads the price. */
 const withSlowCommit = ({ outside, prices, sql }: Shop) =>
   Effect.gen(function*() {
     const begun = yield* Deferred.make<void>()
     const commit: Commit = { begun, sql, before: Effect.void, after: Effect.void }
     commit.sql = yield* SqlClient.make({
-      acquirer: sql.reserve,
-      compiler: Statement.makeCompilerSqlite(),
-      spanAttributes: [],
-      driver: "sqlite",
+      ...optionsOf(sql),
       commit: (connection) =>
         Effect.gen(function*() {
           yield* Deferred.succeed(begun, undefined)
@@ -186,6 +191,19 @@ for (const [name, miss] of Object.entries(misses)) {
       }))
   }
 }
+
+test("an invalidation follows the commit if a bundler has copied effect/sql", (shop) =>
+  Effect.gen(function*() {
+    const { outside, prices } = shop
+    const copy = `${import.meta.resolve("effect/sql/SqlClient")}?copy`
+    const { make }: typeof SqlClient = yield* Effect.promise(() => import(copy))
+    const sql = yield* Effect.provide(make(optionsOf(shop.sql)), Reactivity.layer)
+    const change = sql`UPDATE price SET euros = '6'`
+    const [, , other] = yield* sql.withTransaction(
+      Effect.all([change, prices.invalidate(1), outside(prices.get(1))])
+    )
+    expect([other, yield* prices.get(1)]).toEqual(["5", "6"])
+  }))
 
 test("the invalidations of a transaction and its savepoints are one write", ({ prices, sql }) =>
   Effect.gen(function*() {
