@@ -190,7 +190,7 @@ const nested = (name: string) => ({ file: "promise/NestedValues.test.ts", name }
 /** For those that the first 100 seeds miss. */
 const TESTS: Readonly<Record<string, NonNullable<Mutant["test"]>>> = {
   E51: nested("clear outdates a page whose load has missed the price"),
-  E55: nested("invalidateMany outdates a page whose load has had 1 hits"),
+  E55: nested("invalidateMany outdates a page whose load has read the price directly from memory"),
   E58: nested("refresh outdates a page whose load has missed the price"),
   E59: nested("if a DEL has overtaken it"),
   E62: {

@@ -122,17 +122,17 @@ it("a transaction waits for longer than a second while the cluster answers", () 
 it("a load stores nothing outdated from the near cache of another client", () =>
   simulate({ seeds: 1, nodes: 3 }, async (cluster) => {
     const table = { euros: 5 }
-    const { cache, prices: written } = await shopOf(cluster, table, { at: cluster.urlOf("n1") })
-    const { prices } = await shopOf(cluster, table, {
-      at: cluster.urlOf("n3"),
-      near: { maxAge: "1s" }
-    })
+    const { cache, prices: written } = await shopOf(cluster, table)
+    const { prices } = await shopOf(cluster, table, { near: { maxAge: "1s" } })
     const carts = cache.cached({ prefix: "cart:", ttl: "1h", load: (id: number) => prices.get(id) })
     await prices.get(1)
+    await cluster.sleep("2s")
     await prices.get(1)
-    await cluster.pause("n3", 800)
+    // With this seed, only the client with the near cache is connected to n3.
+    await cluster.pause("n3", 900)
     table.euros = 6
     await written.invalidate(1)
+    expect(await prices.get(1)).toBe(5)
     await carts.get(1)
     await cluster.sleep("5s")
     expect(await carts.get(1)).toBe(6)

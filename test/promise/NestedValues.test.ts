@@ -11,7 +11,7 @@ const tags = (_: unknown, id: number) => ["menu", `item:${id}`]
 
 /** A page is the sum of the prices of `ids`. Each price is 1 at first. */
 const open = async (
-  { ids = [1], inner = {} as Options, outer = {} as Options, namespace = "" } = {}
+  { ids = [1], inner = {} as Options, outer = {} as Options, namespace = "", isLocal = false } = {}
 ) => {
   const clock = { nowMillis: 1_000 }
   const cache = await openMemory({ now: () => clock.nowMillis, ...namespace && { namespace } })
@@ -22,7 +22,9 @@ const open = async (
   const prices = cache.cached({ prefix: "price:", ttl: "1h", loadMany, tags, onError, ...inner })
   const during = vi.fn<() => unknown>()
   const load = vi.fn<(id: number) => Promise<number | undefined>>(async () => {
-    const all = ids.length === 1 ? [await prices.get(1)] : await prices.getMany(ids)
+    const all = ids.length === 1
+      ? [await prices.get(1, isLocal ? { reads: "local" } : {})]
+      : await prices.getMany(ids)
     await during()
     return all.reduce<number>((sum, each) => sum + Number(each ?? 0), 0)
   })
@@ -60,6 +62,12 @@ describe.each(Object.entries(INVALIDATIONS))("%s outdates a page", (_, invalidat
   it.each([1, 2])("whose load has had %d hits", async (count) => {
     const shop = await open({ ids: range(count) })
     await shop.prices.getMany(range(count))
+    expect(await change(shop, invalidate)).toBe(1)
+  })
+
+  it("whose load has read the price directly from memory", async () => {
+    const shop = await open({ isLocal: true })
+    await shop.prices.get(1)
     expect(await change(shop, invalidate)).toBe(1)
   })
 
@@ -254,14 +262,16 @@ it("the keys of implicit tags are text, which no tag of an application can be", 
 })
 
 it("each tag of many nested hits is checked, although they take several reads", async () => {
-  const { cache, prices, table } = await open({ ids: range(6_000), inner: { tags: undefined } })
-  const load = async (page: number) =>
-    (await prices.getMany(range(600).map((id) => 600 * (page - 1) + id))).at(-1)
+  const { cache, prices, table } = await open({ ids: range(9_000), inner: { tags: undefined } })
+  const load = vi.fn<(page: number) => Promise<unknown>>(async (page) =>
+    (await prices.getMany(range(900).map((id) => 900 * (page - 1) + id))).at(-1)
+  )
   const pages = cache.cached({ prefix: "long:", ttl: "1d", load })
   await pages.getMany(range(10))
-  table.set(6_000, 2)
-  await prices.invalidate(6_000)
+  table.set(9_000, 2)
+  await prices.invalidate(9_000)
   expect(await pages.getMany(range(10))).toEqual([...Array(9).fill(1), 2])
+  expect(load).toHaveBeenCalledTimes(11)
 })
 
 it("a transaction takes no hit with a wildcard after an invalidation", async () => {
