@@ -20,6 +20,7 @@ const run = (): void => {
   // The id is 0 unless a hook follows promises.
   if (executionAsyncId() !== 0 && !isRenewing) {
     isRenewing = true
+    renewal.port1.once("message", renew)
     renewal.port2.postMessage(undefined)
   }
   for (const work of all) work()
@@ -27,15 +28,16 @@ const run = (): void => {
 
 /**
  * Each promise is made in the continuation of the last one, so a context that was left active, as
- * by `runPromise` of cls-hooked, would be passed on for good. A port keeps its own context.
+ * by `runPromise` of cls-hooked, would be passed on for good. A port keeps its own context. It
+ * has a listener only while a message is on its way, or this module could never be collected.
  */
 const renewal = detached(() => new MessageChannel())
 let isRenewing = false
 
-renewal.port1.on("message", () => {
+const renew = (): void => {
   isRenewing = false
   if (due.length === 0) arm()
-}).unref()
+}
 
 detached(arm)
 
